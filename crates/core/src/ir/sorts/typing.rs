@@ -139,6 +139,7 @@ impl<'a> Inference<'a> {
                 (Demand::Value, ty) if ty.is_value() => return None,
                 (Demand::Value, _) => format!("the `{ty}` that a function is given can be asked, and not kept as a value"),
                 (Demand::Number, _) => format!("`{ty}` is not a number"),
+                (Demand::Order, ty) if !ty.is_value() => format!("the `{ty}` that a function is given has no order"),
                 (Demand::Order, _) => {
                     let name = unordered(&self.solver.sort(&ty, &self.structs)?, &written.generics)?;
                     format!("`{name}` has no order; write `{name}: Value + Ord`")
