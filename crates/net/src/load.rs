@@ -13,7 +13,7 @@ use hdrhistogram::Histogram;
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// A process ends when the load has, and it has heard nothing for so long.
@@ -68,6 +68,8 @@ struct Bench<'a, P: Process> {
     floor: InstanceId,
     /// Whether those that follow are.
     decided: VecDeque<bool>,
+    /// The instances that have ended without a decision.
+    halted: BTreeSet<InstanceId>,
     count: u64,
     proposed: InstanceId,
     /// When the instances from `floor` on were proposed.
@@ -101,6 +103,7 @@ pub fn load<P: Process>(
         me,
         floor: 0,
         decided: VecDeque::new(),
+        halted: BTreeSet::new(),
         count: 0,
         proposed: 0,
         proposed_at: VecDeque::new(),
@@ -143,6 +146,9 @@ impl<P: Process> Bench<'_, P> {
 
 impl<P: Process> App<P> for Bench<'_, P> {
     fn join(&mut self, instance: InstanceId) -> Join<P> {
+        if self.halted.contains(&instance) {
+            return Join::Finished;
+        }
         let is_over = |k: u64| self.decided.get(k as usize) == Some(&true);
         match instance.checked_sub(self.floor) {
             Some(k) if !is_over(k) => {
@@ -153,6 +159,9 @@ impl<P: Process> App<P> for Bench<'_, P> {
         }
     }
 
+    fn halted(&mut self, instance: InstanceId) {
+        self.halted.insert(instance);
+    }
     fn decided(&mut self, instance: InstanceId, outputs: &P, _: Option<Pid>) {
         let k = (instance - self.floor) as usize;
         if self.decided.len() <= k {

@@ -29,6 +29,9 @@ pub trait App<P: Process> {
     /// names a process that had finished before, that one's. Called once for each instance; the node remembers the instance and
     /// answers stragglers for a while.
     fn decided(&mut self, instance: InstanceId, outputs: &P, told_by: Option<Pid>);
+    /// An instance has halted without its outputs, so [`decided`](App::decided) is never called for it. It has [finished](Join::Finished) all
+    /// the same, and must not be joined or proposed again.
+    fn halted(&mut self, _instance: InstanceId) {}
     /// With [`Config::votes`](crate::Config::votes): the instance enters `round` with this state once that is durable, and
     /// [`Node::handle_durable`](crate::Node::handle_durable) says so.
     fn keep(&mut self, _instance: InstanceId, _round: u64, _state: &P) {}
@@ -40,6 +43,9 @@ impl<P: Process, A: App<P> + ?Sized> App<P> for &mut A {
     }
     fn decided(&mut self, instance: InstanceId, outputs: &P, told_by: Option<Pid>) {
         (**self).decided(instance, outputs, told_by);
+    }
+    fn halted(&mut self, instance: InstanceId) {
+        (**self).halted(instance);
     }
     fn keep(&mut self, instance: InstanceId, round: u64, state: &P) {
         (**self).keep(instance, round, state);

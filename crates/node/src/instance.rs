@@ -500,6 +500,9 @@ impl<P: Process> Instance<P> {
             if turn.world.config.tell {
                 turn.world.tell(self.id, Output::Halted { round: self.round });
             }
+            if !self.decided {
+                turn.app.halted(self.id);
+            }
             self.retire(turn, End::Halted(self.round as usize));
             return None;
         }

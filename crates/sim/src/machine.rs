@@ -6,8 +6,8 @@ use crate::faults::Fired;
 use crate::oracle::Recording;
 use crate::plan::Plan;
 use crate::run::Task;
-use heardof_core::Pid;
 use heardof_core::process::Process;
+use heardof_core::{Pid, Set};
 use heardof_node::storage::Entry;
 use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, Node, Output, RecoverError, Steady, Timing};
 use std::ops::Range;
@@ -37,20 +37,22 @@ pub struct Inputs<'a, P: Process> {
     decided: Vec<bool>,
     /// How many are not.
     open: usize,
+    /// The instances that have ended without a decision.
+    halted: Set<InstanceId>,
 }
 
 /// Process `k` of a run.
 pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, k: usize) -> Box<dyn Member + 'a> {
     let node = Node::new(Config { passes_on: task.passes_on, ..config(plan, k, 0) }).expect("a plan has processes and a time-out");
     let open = plan.slots as usize;
-    Box::new(Hosted { node, app: Inputs { me: k, task, decided: vec![false; open], open } })
+    Box::new(Hosted { node, app: Inputs { me: k, task, decided: vec![false; open], open, halted: Set::new() } })
 }
 
 impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
     fn propose(&mut self, now: u64, instances: Range<InstanceId>) {
         let Hosted { node, app } = self;
         for instance in instances {
-            if !app.decided[instance as usize] {
+            if !app.decided[instance as usize] && !app.halted.contains(&instance) {
                 let (input, parameters) = (app.task.inputs[instance as usize][app.me].clone(), app.task.parameters.clone());
                 // That it runs already is what one expects of an instance that was joined.
                 let _ = node.handle_propose(now, instance, parameters, input, app);
@@ -69,6 +71,7 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
     fn forget(&mut self, config: Config) {
         self.node = Node::new(Config { passes_on: self.app.task.passes_on, ..config }).expect("as before");
         self.app.decided.fill(false);
+        self.app.halted = Set::new();
         self.app.open = self.app.decided.len();
     }
 }
@@ -78,10 +81,14 @@ impl<P: Process> App<P> for Inputs<'_, P> {
         match self.decided.get(instance as usize) {
             None => Join::No,
             Some(true) => Join::Finished,
+            Some(false) if self.halted.contains(&instance) => Join::Finished,
             Some(false) => {
                 Join::Yes { parameters: self.task.parameters.clone(), input: self.task.inputs[instance as usize][self.me].clone() }
             }
         }
+    }
+    fn halted(&mut self, instance: InstanceId) {
+        self.halted.insert(instance);
     }
     fn decided(&mut self, instance: InstanceId, outputs: &P, _: Option<Pid>) {
         self.open -= usize::from(!std::mem::replace(&mut self.decided[instance as usize], true));

@@ -167,6 +167,8 @@ impl<P: Process> Instance<P> {
         if self.state.settled() {
             self.decided = true;
             app.decided(self.id, &self.state, None);
+        } else {
+            app.halted(self.id);
         }
     }
 }
