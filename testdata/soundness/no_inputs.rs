@@ -45,5 +45,3 @@ impl NoInputs {
         s.forall(|i| !s[i].x)
     }
 }
-
-heardof::cli!(NoInputs);

@@ -37,7 +37,10 @@ const ARROWS: [(&str, &[&str]); 18] = [
     ("check", &["heardof-core"]),
     ("infer", &["heardof-core", "heardof-check", "heardof-prove"]),
     ("certify", &[]),
-    ("campaign", &["heardof-core", "heardof-algorithms", "heardof-reader", "heardof-check", "heardof-prove", "heardof-certify"]),
+    (
+        "campaign",
+        &["heardof-core", "heardof-algorithms", "heardof-reader", "heardof-check", "heardof-prove", "heardof-certify", "heardof-sim"],
+    ),
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
     ("sim", &["heardof-core", "heardof-node"]),

@@ -116,7 +116,8 @@ fn state(shape: &Shape, out: &mut String) {
         let _ = writeln!(out, "    pub {name}: {},", ty.name());
     }
     for (name, ty, _) in shape.theme.fields() {
-        let _ = writeln!(out, "    pub {name}: {ty},");
+        let mark = if matches!(shape.theme, Theme::Outputs(_)) { "    #[output]\n" } else { "" };
+        let _ = writeln!(out, "{mark}    pub {name}: {ty},");
     }
     out.push_str("}\n\n");
 }

@@ -16,8 +16,9 @@ use std::time::Duration;
 
 /// Random algorithms against checker, prover and certificate checker.
 ///
-/// Each number (a seed) is a text. What the tools say of it must fit together: what is proved holds for n = 1..3, what is refuted is a step
-/// of the interpreter, certificates are accepted, and reduction changes no verdict. A text that shows a fault is made short and printed.
+/// Each number (a seed) is a text. What the tools say of it must fit together: what is proved holds for n = 1..3 and in simulated runs,
+/// what is refuted is a step of the interpreter, certificates are accepted, and reduction changes no verdict.
+/// A text that shows a fault is made short and printed.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof-campaign",
@@ -177,7 +178,7 @@ impl Campaign {
 }
 
 fn told(figures: &Figures) -> String {
-    let Figures { conditions, proved, refuted, certificates, replayed, evaluated, .. } = figures;
+    let Figures { conditions, proved, refuted, certificates, replayed, evaluated, simulated, .. } = figures;
     let verdicts = format!("{proved} proved ({certificates} certificates), {refuted} refuted ({replayed} replayed)");
-    format!("{conditions} conditions: {verdicts}, {evaluated} formulas evaluated")
+    format!("{conditions} conditions: {verdicts}, {evaluated} formulas evaluated, {simulated} runs simulated")
 }

@@ -4,9 +4,11 @@
 //! * `meaning`: on random systems the formulas of its conditions say what the interpreter does
 //! * `proved`: what is proved holds in every exploration and of every state that satisfies the invariants, for n = 1..3; certificates are
 //!   accepted; what is refuted is a step that the interpreter takes
+//! * `simulated`: what is proved holds in simulated runs of the node
 
 mod explored;
 mod proved;
+mod simulated;
 
 use heardof_certify::SolverProgram;
 use heardof_core::ir::Algorithm;
@@ -52,6 +54,8 @@ pub struct Figures {
     pub evaluated: usize,
     /// Claims that were proved and looked at in an exploration.
     pub compared: usize,
+    /// Simulated runs of proved texts.
+    pub simulated: usize,
 }
 
 impl std::ops::AddAssign for Figures {
@@ -63,6 +67,7 @@ impl std::ops::AddAssign for Figures {
         self.replayed += other.replayed;
         self.evaluated += other.evaluated;
         self.compared += other.compared;
+        self.simulated += other.simulated;
     }
 }
 

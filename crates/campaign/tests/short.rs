@@ -31,7 +31,7 @@ fn the_tools_agree_on_random_texts() {
         assert!(findings.faults.is_empty(), "{:?}\n{again}\n{}", findings.faults, case.text);
         figures += findings.figures;
     }
-    assert!(figures.conditions > 40 && figures.evaluated > 500, "{figures:?}");
+    assert!(figures.conditions > 40 && figures.evaluated > 500 && figures.simulated > 0, "{figures:?}");
 }
 
 /// A formula also doubles the value of an option that is none. No state has such a value, and none contradicts it.

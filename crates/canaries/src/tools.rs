@@ -1,4 +1,4 @@
-//! Plants bugs in checker, prover and certificate checker, one at a time, and prints after how many conditions the campaign of random
+//! Plants bugs in checker, prover, simulator and certificate checker, one at a time, and prints after how many conditions the campaign of random
 //! algorithms shows them.
 //!
 //! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000`: in so many conditions at most; names of bugs
@@ -12,6 +12,7 @@ use heardof_certify::planted::SORTS_APART;
 use heardof_check::planted as check;
 use heardof_core::ir::Algorithm;
 use heardof_prove::planted as prove;
+use heardof_sim::planted as sim;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::atomic::Ordering;
@@ -28,13 +29,14 @@ enum Planted {
     Nothing,
     Check(check::Bug),
     Prove(prove::Bug),
+    Simulate(sim::Bug),
     Certify,
 }
 
 impl Planted {
     fn all() -> Vec<Planted> {
         let (check, prove) = (check::Bug::ALL.iter().copied(), prove::Bug::ALL.iter().copied());
-        let bugs = check.map(Planted::Check).chain(prove.map(Planted::Prove));
+        let bugs = check.map(Planted::Check).chain(prove.map(Planted::Prove)).chain(sim::Bug::ALL.iter().copied().map(Planted::Simulate));
         [Planted::Nothing].into_iter().chain(bugs).chain([Planted::Certify]).collect()
     }
     fn name(self) -> &'static str {
@@ -42,6 +44,7 @@ impl Planted {
             Planted::Nothing => "nothing",
             Planted::Check(bug) => bug.name(),
             Planted::Prove(bug) => bug.name(),
+            Planted::Simulate(bug) => bug.name(),
             Planted::Certify => "sorts-apart",
         }
     }
@@ -50,6 +53,7 @@ impl Planted {
             Planted::Nothing => "No text may show a fault.",
             Planted::Check(bug) => bug.says(),
             Planted::Prove(bug) => bug.says(),
+            Planted::Simulate(bug) => bug.says(),
             Planted::Certify => "Counts, values and phases do not meet in certificates.",
         }
     }
@@ -57,6 +61,7 @@ impl Planted {
     fn plant(self) {
         check::plant(if let Planted::Check(bug) = self { Some(bug) } else { None });
         prove::plant(if let Planted::Prove(bug) = self { Some(bug) } else { None });
+        sim::plant(if let Planted::Simulate(bug) = self { Some(bug) } else { None });
         SORTS_APART.store(matches!(self, Planted::Certify), Ordering::Relaxed);
     }
 }

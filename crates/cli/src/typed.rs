@@ -64,7 +64,9 @@ impl<P: Described> Of<P> {
         let mut swarm = campaign.swarm.clone();
         swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
         if swarm.sizes.is_empty() {
-            return Err(Failure::usage(format!("no parameters are admissible for n in {:?}", campaign.swarm.sizes)));
+            let mut sizes = campaign.swarm.sizes.clone();
+            sizes.dedup();
+            return Err(Failure::usage(format!("no parameters are admissible for n in {sizes:?}, or no inputs satisfy `#[initial]`")));
         }
         Ok((swarm, choices))
     }

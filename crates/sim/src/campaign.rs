@@ -4,6 +4,7 @@ use crate::chance::Chance;
 use crate::faults::{Fired, Kind};
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
+use crate::planted::{Bug, planted};
 use crate::run::{Outcome, Task, run};
 use crate::told::first;
 use heardof_core::describe::{Described, describe};
@@ -33,7 +34,8 @@ const DRAWS: usize = 10_000;
 pub type Possible<P> = (Vec<<P as Process>::Input>, Vec<<P as State>::Parameters>);
 
 impl<P: Specified> Choices<P> {
-    /// All inputs and admissible parameters, where a word has so many values. Sizes that have none are left out.
+    /// All inputs and admissible parameters, where a word has so many values. Sizes and parameters are left out for which no inputs
+    /// are found that satisfy `#[initial]`.
     pub fn all(sizes: &[usize], values: usize) -> Choices<P> {
         let of = |wanted: ir::Kind| Spec::<P>::of(&|kind| *kind == wanted);
         let (resilience, initial) = (of(ir::Kind::Resilience), of(ir::Kind::Initial));
@@ -44,7 +46,8 @@ impl<P: Specified> Choices<P> {
             let parameters = P::Parameters::sort().enumerate(&bounds);
             let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();
             parameters.retain(|q| resilience.iter().all(|spec| !matches!(&spec.run, SpecFn::Size(holds) if !holds(n, q))));
-            if !inputs.is_empty() && !parameters.is_empty() {
+            parameters.retain(|q| !inputs.is_empty() && (initial.is_empty() || some_inputs(&initial, n, &inputs, q).is_some()));
+            if !parameters.is_empty() {
                 of_size.insert(n, (inputs, parameters));
             }
         }
@@ -56,26 +59,38 @@ impl<P: Specified> Choices<P> {
         P: Described,
     {
         // A text that cannot be read is refused by whoever registers it.
-        let passes_on = describe::<P>().map_or(true, |algorithm| passes_on(&algorithm));
+        let passes_on = describe::<P>().map_or(true, |algorithm| passes_on(&algorithm)) || planted(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
     }
 
     /// What the processes of a run propose.
     ///
     /// # Panics
-    /// If there is nothing for so many processes, or no inputs are found that an instance may begin with.
+    /// If there is nothing for so many processes.
     pub fn task(&self, plan: &Plan) -> Task<P> {
         let mut chance = Chance::of(plan.seed, 9000);
         let (inputs, parameters) = self.of_size.get(&plan.n).expect("sizes are taken from those that there is something for");
         let parameters = chance.of_these(parameters).clone();
         let mut draw = || (0..plan.n).map(|_| chance.of_these(inputs).clone()).collect::<Vec<_>>();
-        let may_begin = |inputs: &Vec<P::Input>| {
-            let first = || System::start(first(inputs, &parameters), parameters.clone());
-            self.initial.is_empty() || self.initial.iter().all(|spec| !matches!(&spec.run, SpecFn::State(holds) if !holds(&first())))
+        let one = |_| {
+            let drawn = (0..DRAWS).map(|_| draw()).find(|inputs| may_begin(&self.initial, inputs, &parameters));
+            drawn.or_else(|| some_inputs(&self.initial, plan.n, inputs, &parameters)).expect("parameters without inputs are left out")
         };
-        let one = |_| (0..DRAWS).map(|_| draw()).find(may_begin).expect("inputs that an instance may begin with are not that rare");
         Task { inputs: (0..plan.slots).map(one).collect(), parameters, passes_on: self.passes_on, told: RefCell::default() }
     }
+}
+
+/// Whether the inputs of all processes satisfy `#[initial]`.
+fn may_begin<P: Specified>(initial: &[Spec<P>], inputs: &[P::Input], parameters: &P::Parameters) -> bool {
+    let first = || System::start(first(inputs, parameters), parameters.clone());
+    initial.iter().all(|spec| !matches!(&spec.run, SpecFn::State(holds) if !holds(&first())))
+}
+
+/// Inputs of n processes that satisfy `#[initial]`, always the same. Equal ones come first: among many processes they are never drawn.
+fn some_inputs<P: Specified>(initial: &[Spec<P>], n: usize, inputs: &[P::Input], parameters: &P::Parameters) -> Option<Vec<P::Input>> {
+    let mut chance = Chance::of(0, 9001);
+    let drawn = (0..DRAWS).map(|_| (0..n).map(|_| chance.of_these(inputs).clone()).collect());
+    inputs.iter().map(|input| vec![input.clone(); n]).chain(drawn).find(|inputs| may_begin(initial, inputs, parameters))
 }
 
 /// What is wrong with a run.

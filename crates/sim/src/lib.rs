@@ -27,6 +27,10 @@ mod machine;
 mod network;
 pub mod oracle;
 pub mod plan;
+#[cfg(feature = "canaries")]
+pub mod planted;
+#[cfg(not(feature = "canaries"))]
+mod planted;
 pub mod run;
 mod told;
 mod traces;

@@ -12,6 +12,7 @@ mod model;
 pub use bound::Bound;
 
 use crate::liveness::terminates;
+use crate::planted::{Bug, planted};
 use heardof_core::describe::{Described, describe};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Kind;
@@ -120,7 +121,7 @@ impl<P: Specified> Oracle<P> {
     /// Judges the recordings of all processes; `inputs` are what they would have proposed, if they ever had. `alive` are those who survive.
     pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
         let mut found = self.replay(inputs, parameters, recordings, alive, !self.enforces);
-        if found.broken.is_empty() {
+        if found.broken.is_empty() || planted(Bug::CrashedCompared) {
             return found;
         }
         // What is enforced holds, and need not be looked at in millions of rounds; unless something is wrong, and there may be an excuse.

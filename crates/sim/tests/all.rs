@@ -2,6 +2,8 @@
 
 #[path = "../../../testdata/soundness/after_one.rs"]
 mod after_one;
+#[path = "../../../testdata/soundness/halts_undecided.rs"]
+mod halts_undecided;
 #[path = "../../../testdata/soundness/in_step.rs"]
 mod in_step;
 #[path = "../../../testdata/soundness/kernel.rs"]
@@ -10,6 +12,8 @@ mod kernel;
 mod l1_halted_leaves_too_few;
 #[path = "../../../testdata/soundness/may_stay_silent.rs"]
 mod may_stay_silent;
+#[path = "../../../testdata/soundness/no_inputs.rs"]
+mod no_inputs;
 mod outside;
 mod programs;
 mod soundness;

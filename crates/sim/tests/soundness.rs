@@ -57,3 +57,14 @@ fn a_bound_that_does_not_hold_is_missed() {
     let missed = |(_, failures): &(Plan, Vec<Failure>)| failures.iter().any(|f| f.says.contains("good phases"));
     assert!(tally.first.values().any(missed), "{:?}", tally.first);
 }
+
+#[test]
+fn an_instance_that_has_halted_does_not_start_again() {
+    assert_eq!(fails::<crate::halts_undecided::HaltsUndecided>(&[Kind::Loss, Kind::Restart]), []);
+}
+
+#[test]
+fn sizes_without_admissible_inputs_are_left_out() {
+    let sizes = program::<crate::no_inputs::NoInputs>().in_force(|| Choices::<TextProcess>::all(&[1, 2, 3], 2).of_size.len());
+    assert_eq!(sizes, 0);
+}

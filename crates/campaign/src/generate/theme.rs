@@ -14,6 +14,10 @@ pub enum Theme {
     Never,
     /// The same with what a process knew when it spoke: it knows it still when it hears itself.
     Echo,
+    /// A process that hears enough sets an output, once: which of [`OUTPUTS`]. The node may pass outputs on, and the model does not.
+    Outputs(usize),
+    /// Every process takes the same step, whatever it hears. In a run of the node some have crashed before it.
+    InStep,
     /// Who hears enough decides, after so many good phases, and perhaps halts.
     Decides {
         /// One or two.
@@ -30,6 +34,13 @@ const ENOUGH: [&str; 4] =
 /// What a good phase has.
 const GOOD: [&str; 3] = ["ho.min_len() == ho.n()", "ho.forall(|p| ho.of(p).len() == ho.n())", "ho.forall(|p| 2 * ho.of(p).len() > ho.n())"];
 
+/// An output, and what is true of it.
+const OUTPUTS: [(&str, &str); 3] = [
+    ("ctx.id()", "s.forall(|i| s[i].out.is_none() || s[i].out == Some(i))"),
+    ("ctx.id()", "s.forall(|i| s[i].out.is_none_or(|q| q == i))"),
+    ("ctx.coordinator()", "s.forall(|i| s[i].out.is_none_or(|q| s.exists(|j| j == q)))"),
+];
+
 /// Whether messages are numbers or truth values.
 fn is_ordered(scope: &Scope) -> bool {
     matches!(scope.mailbox, Some(Type::Bool | Type::Count | Type::Word))
@@ -37,23 +48,26 @@ fn is_ordered(scope: &Scope) -> bool {
 
 impl Theme {
     pub fn random(dice: &mut Dice) -> Theme {
-        match dice.below(10) {
+        match dice.below(23) / 2 {
             0..=2 => Theme::None,
             3..=6 => Theme::Never,
             7 => Theme::Echo,
+            10 => Theme::Outputs(dice.below(OUTPUTS.len())),
+            11 => Theme::InStep,
             _ => Theme::Decides { phases: 1 + dice.below(2), halts: dice.percent(50), alone: dice.percent(60) },
         }
     }
     /// Whether nothing else is claimed.
     pub fn is_alone(self) -> bool {
-        matches!(self, Theme::Decides { alone: true, .. })
+        matches!(self, Theme::Decides { alone: true, .. } | Theme::Outputs(_) | Theme::InStep)
     }
     /// Its fields: name, type, and value at the start.
     pub fn fields(self) -> &'static [(&'static str, &'static str, &'static str)] {
         match self {
             Theme::None => &[],
             Theme::Never => &[("seen", "bool", "false"), ("best", "Option<usize>", "None")],
-            Theme::Echo => &[("seen", "bool", "false")],
+            Theme::Echo | Theme::InStep => &[("seen", "bool", "false")],
+            Theme::Outputs(_) => &[("out", "Option<Pid>", "None")],
             Theme::Decides { phases: 1, .. } => &[("done", "Option<bool>", "None")],
             Theme::Decides { .. } => &[("last", "Option<Phase>", "None"), ("done", "Option<bool>", "None")],
         }
@@ -71,6 +85,11 @@ impl Theme {
     pub fn statement(self, dice: &mut Dice, scope: &Scope, when: &str, out: &mut String) {
         let _ = match self {
             Theme::None => Ok(()),
+            Theme::InStep => writeln!(out, "        p.seen = {};", dice.one_of(&["true", "!p.seen"])),
+            Theme::Outputs(k) => {
+                let (enough, (output, _)) = (dice.one_of(&ENOUGH), OUTPUTS[k]);
+                writeln!(out, "        if p.out.is_none() && {enough} {{\n            p.out = Some({output});\n        }}")
+            }
             Theme::Echo => {
                 writeln!(out, "        if mailbox.senders().contains(&ctx.id()) && !({when}) {{\n            p.seen = true;\n        }}")
             }
@@ -110,6 +129,14 @@ impl Theme {
         const DONE: &str = "s.forall(|i| s[i].done.is_some())";
         match self {
             Theme::None => vec![],
+            Theme::InStep => vec![("invariant(always)", "in_step", STATE, "s.forall_pairs(|i, j| s[i].seen == s[j].seen)")],
+            Theme::Outputs(k) => {
+                let stays = "new.forall(|i| old[i].out.is_none() || new[i].out == old[i].out)";
+                vec![
+                    ("invariant(always)", "whose", STATE, OUTPUTS[k].1),
+                    ("property", "stays", "old: &System<Self>, new: &System<Self>", stays),
+                ]
+            }
             Theme::Never | Theme::Echo => {
                 vec![(if dice.percent(50) { "invariant" } else { "invariant(always)" }, "never", STATE, "s.forall(|i| !s[i].seen)")]
             }

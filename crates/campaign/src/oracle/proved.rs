@@ -1,6 +1,7 @@
 //! The prover against checker, interpreter and certificate checker.
 
 use super::explored::{Broken, Explored};
+use super::simulated::simulated;
 use super::{Fault, Findings, Judge};
 use crate::dice::Dice;
 use crate::meaning::{claims, rounds};
@@ -93,6 +94,10 @@ impl Judge {
         }
         findings.figures.compared += proofs.iter().filter(|proof| is_proved(proof)).count();
         findings.faults.extend(found);
+        let claims = Claims { algorithm, problem, proofs };
+        if !proofs.is_empty() && claims.all(&["initial/", "inductive/", "lemma/", "defined/"]) {
+            simulated(algorithm, &|name| claims.claims(name), findings);
+        }
     }
 
     /// The same proofs, but for those from hypotheses that contradict each other: `prove` calls them vacuous, which takes time to find out.

@@ -1,0 +1,61 @@
+//! The prover against the node: what is proved holds in simulated runs, and of the outputs that applications get.
+
+use super::{Fault, Findings};
+use crate::panics::guarded;
+use heardof_core::ir::{Algorithm, Boundary, Kind, Speaks};
+use heardof_core::{Program, TextProcess};
+use heardof_sim::oracle::Oracle;
+use heardof_sim::{Choices, Failure, Swarm, What, judged};
+
+/// Runs for each text. Each has faults of its own.
+const RUNS: u64 = 12;
+/// Instances in each run.
+const INSTANCES: u64 = 2;
+
+/// Simulates a text whose invariants and definedness are proved, and of whose properties those that `is_proved` accepts.
+pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findings: &mut Findings) {
+    let mut algorithm = algorithm.clone();
+    algorithm.specs.retain(|spec| match spec.kind {
+        Kind::Property => is_proved(&spec.name),
+        // A random predicate need not come true when the network is healed.
+        Kind::Liveness { .. } | Kind::Progress { .. } | Kind::Termination => false,
+        _ => true,
+    });
+    let has_one_round = algorithm.rounds.len() == 1;
+    for spec in algorithm.specs.iter_mut().filter(|spec| spec.speaks == Speaks::State) {
+        if matches!(&spec.kind, Kind::Invariant(at) if has_one_round || *at == Boundary::Always) {
+            spec.kind = Kind::Property;
+        }
+    }
+    if algorithm.all_functions().any(|function| function.body.is_err()) {
+        return;
+    }
+    // `explored` has reported a text without a program.
+    let Ok(program) = Program::new(&algorithm) else { return };
+    let synchronous = algorithm.specs.iter().any(|spec| spec.kind == Kind::Safety);
+    if let Err(panic) = guarded(|| program.permanent().in_force(|| run(synchronous, findings))) {
+        findings.faults.push(Fault::new("simulate panics", panic));
+    }
+}
+
+fn run(synchronous: bool, findings: &mut Findings) {
+    let mut swarm = Swarm { sizes: vec![1, 2, 3, 3, 3, 4], slots: INSTANCES, synchronous, ..Swarm::default() };
+    let choices = Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text();
+    swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
+    if swarm.sizes.is_empty() {
+        return;
+    }
+    let oracle = Oracle::default();
+    for seed in 0..RUNS {
+        let run = judged(swarm.plan(seed), &choices, &oracle);
+        findings.figures.simulated += 1;
+        // Definedness is proved under the predicates, and for counts below 2^64.
+        let overflow = heardof_core::machine::Stuck::Overflow.to_string();
+        let is_excused = |failure: &Failure| failure.what == What::Alarm && (synchronous || failure.says.contains(&overflow));
+        if let Some(Failure { what, says }) = run.failures.iter().find(|failure| !is_excused(failure)) {
+            return findings
+                .faults
+                .push(Fault::new(format!("proved, and a simulated run fails ({})", what.name()), format!("{}: {says}", run.plan)));
+        }
+    }
+}
