@@ -1,7 +1,7 @@
 //! The example as its users see it: three servers, of which the leader's is killed while clients add and reserve.
 
+use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use heardof_smr::linear::{Object, Operation, broken};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};

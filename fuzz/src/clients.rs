@@ -1,6 +1,7 @@
 //! Clients of the key-value store: whatever they say, in whatever parts it comes.
 
-use heardof_smr::{Figures, MAX_COMMAND, Protocol, ReplicaHandle, Resp, StateMachine, Store, Wake};
+use heardof_log::{Figures, MAX_COMMAND, Protocol, ReplicaHandle, StateMachine, Wake};
+use heardof_store::{Resp, Store};
 
 /// Executes at once.
 #[derive(Default)]

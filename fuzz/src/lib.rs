@@ -7,7 +7,7 @@
 //!
 //! No sanitizer: there is no unsafe code to find anything in. Each target has `run`, which panics where something is wrong, and `seeds`,
 //! with which it begins. The seeds and whatever was found lie in `corpus/`, and every one of them is run by the ordinary tests
-//! (`crates/net/tests/fuzzed.rs`, `crates/smr/tests/fuzzed.rs`).
+//! (`crates/net/tests/fuzzed.rs`, `crates/store/tests/service/fuzzed.rs`).
 
 pub mod clients;
 pub mod cluster_files;

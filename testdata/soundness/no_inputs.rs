@@ -37,7 +37,7 @@ impl NoInputs {
     /// Everybody begins with both values.
     #[initial]
     pub fn both(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].x && !s[i].x)
+        s.forall(|i| s[i].x) && s.forall(|i| !s[i].x)
     }
     /// Nobody has `true`.
     #[property]

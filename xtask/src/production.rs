@@ -71,7 +71,7 @@ fn build(root: &Path, target: &Path, flag: &str) -> Result<(), String> {
     // In this form flags may have spaces.
     let flags: Vec<&str> = given.split_whitespace().chain([flag]).collect();
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["build", "--profile", "production", "--locked", "-p", "heardof-smr", "--bins", "--examples"]);
+    cargo.args(["build", "--profile", "production", "--locked", "-p", "heardof-log", "-p", "heardof-store", "--bins", "--examples"]);
     finish(cargo.arg("--target-dir").arg(target).env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}")).current_dir(root))
 }
 

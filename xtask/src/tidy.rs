@@ -28,7 +28,7 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 18] = [
+const ARROWS: [(&str, &[&str]); 20] = [
     ("core", &[]),
     ("syntax", &[]),
     ("macros", &["heardof-syntax"]),
@@ -44,7 +44,7 @@ const ARROWS: [(&str, &[&str]); 18] = [
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
     ("sim", &["heardof-core", "heardof-node"]),
-    ("smr", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net"]),
+    ("log", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net"]),
     (
         "cli",
         &[
@@ -71,10 +71,13 @@ const ARROWS: [(&str, &[&str]); 18] = [
             "heardof-node",
             "heardof-prove",
             "heardof-sim",
-            "heardof-smr",
+            "heardof-linear",
+            "heardof-log",
         ],
     ),
-    ("log", &["heardof-net", "heardof-smr"]),
+    ("linear", &[]),
+    ("store", &["heardof-core", "heardof-net", "heardof-log"]),
+    ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
     ("../algorithms", &["heardof"]),
     ("../algorithms/catalogue", &["heardof", "heardof-algorithms"]),
 ];

@@ -2,10 +2,10 @@
 //!
 //! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- 400`: in so many seeds at most. Ends with 1 if one is not found.
 
-#[path = "../../smr/tests/world/mod.rs"]
+#[path = "../../log/tests/world/mod.rs"]
 mod world;
 
-use heardof_smr::planted::{ALL, plant};
+use heardof_log::planted::{ALL, plant};
 use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
 

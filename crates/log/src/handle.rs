@@ -1,21 +1,33 @@
 //! The handle of a replica in this process.
 
-use crate::machine::Machine;
-use crate::pending::Pending;
-use crate::queue::{Program, Queue};
-use crate::requests::Requests;
-use crate::status::{Status, Watch};
-use crate::undo::message;
-use crate::{Error, MAX_COMMAND, State};
-use heardof_smr::{Event, Setup};
+mod command;
+mod error;
+mod machine;
+mod pending;
+mod queue;
+mod requests;
+mod snapshot;
+mod status;
+mod undo;
+
+pub use command::MAX_PROPOSAL;
+pub use error::Error;
+pub use machine::{Entry, State};
+pub use pending::Pending;
+pub use status::{Status, Watch};
+
+use crate::{Event, Setup};
+use machine::Machine;
+use queue::{Program, Queue};
+use requests::Requests;
 use std::cell::RefCell;
-use std::hash::{BuildHasher, Hasher, RandomState};
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use undo::message;
 
 /// One replica and where the others are.
 #[derive(Clone, Debug)]
@@ -32,7 +44,7 @@ pub struct Config {
     pub storage: Option<PathBuf>,
     /// What replicas show each other at the client addresses. Empty: nothing.
     pub secret: String,
-    /// The folder with this replica's certificate ([`heardof_smr::certificate_names`]) and that of the authority: then all connections use TLS.
+    /// The folder with this replica's certificate ([`crate::certificate_names`]) and that of the authority: then all connections use TLS.
     pub certificates: Option<PathBuf>,
     /// The version as which commands are proposed; `None`: [`State::VERSION`]. For an upgrade without a pause, first start every replica with the new program
     /// and the old version here, and then again without it.
@@ -118,7 +130,7 @@ impl<S: State> Log<S> {
     /// # Errors
     /// As for [`open`](Log::open).
     pub fn open_with(config: Config, state: S) -> Pending<Log<S>> {
-        Log::start(config, state, |setup, machine, program| heardof_smr::run(setup, machine, program).map(drop))
+        Log::start(config, state, |setup, machine, program| crate::run(setup, machine, program).map(drop))
     }
 
     /// Joins running replicas, one of which has this client address, and needs a [folder](Config::storage). The configuration names this replica alone.
@@ -129,9 +141,7 @@ impl<S: State> Log<S> {
     where
         S: Default,
     {
-        Log::start(config, S::default(), move |setup, machine, program| {
-            heardof_smr::join(setup, client_address, machine, program).map(drop)
-        })
+        Log::start(config, S::default(), move |setup, machine, program| crate::join(setup, client_address, machine, program).map(drop))
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {
@@ -149,8 +159,7 @@ impl<S: State> Log<S> {
         let (sender, pending) = Pending::new();
         let queue = Arc::new(Queue::new(sender));
         let replica = move || {
-            // The system draws the keys of hash maps at random.
-            let requests = Rc::new(RefCell::new(Requests::new(RandomState::new().build_hasher().finish())));
+            let requests = Rc::new(RefCell::new(Requests::new(crate::new_number())));
             let machine = Machine::new(state, requests.clone(), &config);
             let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
             let program = Program { queue: queue.clone(), requests: requests.clone(), version, is_open: false };
@@ -175,9 +184,9 @@ impl<S: State> Log<S> {
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
     pub fn propose(&self, command: S::Command) -> Pending<S::Answer> {
         let bytes = match rmp_serde::to_vec(&command) {
-            Ok(bytes) if bytes.len() <= MAX_COMMAND => bytes,
+            Ok(bytes) if bytes.len() <= MAX_PROPOSAL => bytes,
             Ok(bytes) => {
-                let why = format!("the command has {} bytes, and the log takes at most {MAX_COMMAND}", bytes.len());
+                let why = format!("the command has {} bytes, and the log takes at most {MAX_PROPOSAL}", bytes.len());
                 return Pending::known(Err(Error::Refused(why)));
             }
             Err(error) => return Pending::known(Err(Error::Refused(format!("the command cannot be written down: {error}")))),

@@ -53,21 +53,57 @@
 //! ```
 //!
 //! Each answer is one that a single copy of the state could have given, at a moment between question and answer (linearizability).
+//!
+//! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and [`Protocol`] instead, and calls [`run()`].
+//!
+//! | module | has |
+//! |---|---|
+//! | `handle` | [`Log`]: typed commands and answers, from any thread |
+//! | `run` | the life of a replica: its start, its epochs, its end |
+//! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
+//! | [`replica`] | its part in the log, without I/O |
+//! | `disk`, [`journal`] | what it stores |
+//! | [`admin`] | requests of an operator |
 
-mod command;
-mod error;
+pub mod admin;
+pub mod batch;
+mod disk;
+pub mod events;
+mod files;
+mod frozen;
 mod handle;
+pub mod journal;
 mod machine;
-mod pending;
-mod queue;
-mod requests;
-mod snapshot;
-mod status;
-mod undo;
+mod members;
+#[cfg(feature = "canaries")]
+pub mod planted;
+#[cfg(not(feature = "canaries"))]
+mod planted;
+pub mod replica;
+mod run;
+pub mod server;
+mod sessions;
+pub mod snapshot;
+mod stream;
 
-pub use command::MAX_COMMAND;
-pub use error::Error;
-pub use handle::{Config, Log};
-pub use machine::{Entry, State};
-pub use pending::Pending;
-pub use status::{Status, Watch};
+pub use batch::{Batch, MAX_COMMAND};
+pub use disk::Disk;
+pub use events::Event;
+pub use handle::{Config, Entry, Error, Log, MAX_PROPOSAL, Pending, State, Status, Watch};
+pub use machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
+pub use members::{Member, Members};
+pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
+pub use run::{Setup, certificate_names, join, run};
+pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
+
+use std::hash::{BuildHasher, Hasher, RandomState};
+
+/// Replicas of other versions of the log are refused by this.
+pub fn fingerprint() -> u64 {
+    heardof_core::trace::fingerprint::<heardof_algorithms::SlotVoting<Batch>>("log 3")
+}
+
+/// A number that no other life of a replica has: the system draws the keys of hash maps at random.
+fn new_number() -> u64 {
+    RandomState::new().build_hasher().finish()
+}

@@ -1,203 +1,106 @@
-//! A state as the log replicates it: each command is executed once, and one that panics changes nothing.
+//! What a user of the log writes.
 
-use crate::command::{Kind, Record};
-use crate::requests::Requests;
-use crate::snapshot::{Reading, Snapshot};
-use crate::undo::Undo;
-use crate::{Config, Error};
-use heardof_smr::{Event, SnapshotReader, SnapshotWriter, StateMachine};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use std::any::Any;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::rc::Rc;
-use std::time::Duration;
+use std::sync::{Arc, Mutex, OnceLock};
 
-/// What is replicated. All replicas execute the same commands in the same order, so [`apply`](State::apply) must depend on nothing but its
-/// arguments: no clock, no random numbers, no map with an order of its own.
-///
-/// The state is cloned for snapshots while commands go on. For a large state take maps of which a clone is cheap, such as those of the crate `imbl`.
-pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// What changes the state.
-    type Command: Serialize + DeserializeOwned;
-    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the command keeps it.
-    type Answer: Send + 'static;
+/// A state as it was, which appends itself as [`StateMachine::snapshot`] does, perhaps in another thread.
+pub type Frozen = Box<dyn FnOnce(&mut Vec<u8>) + Send>;
 
-    /// The newest version of the commands that this program understands. A replica that finds a newer one in the log ends with an error; it must
-    /// not guess. See [`Config::propose_as`].
-    const VERSION: u16 = 1;
+/// Takes the next bytes of a snapshot; false: no more are needed.
+pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
-    /// Executes a command.
-    fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
+/// A state as it was, which can be written any number of times, in any thread, in pieces of any length. Whether everything was taken.
+pub type SnapshotWriter = Arc<dyn Fn(&mut TakePiece<'_>) -> bool + Send + Sync>;
+
+/// Reads a snapshot in pieces of any length, in a thread of its own.
+pub trait SnapshotReader: Any + Send {
+    /// The next bytes; false if they cannot be right.
+    fn put(&mut self, bytes: &[u8]) -> bool;
 }
 
-/// What the log knows of a command.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Entry {
-    /// The clock of the leader when it proposed the command, since 1970; never earlier than that of the command before. The same on all replicas.
-    pub time: Duration,
-    /// The [version](State::VERSION) as which the command was proposed.
-    pub version: u16,
-}
-
-/// After so long without a command a run of a program is forgotten, in milliseconds.
-const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
-
-/// What is known of the commands of one run of a program.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Proposer {
-    /// The number of the last part that was executed.
-    pub(crate) last: u64,
-    /// When that was.
-    time: u64,
-    /// The parts of a command whose last one is still to come.
-    parts: Vec<u8>,
-}
-
-/// What is replicated besides the state of the program.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Head {
-    pub(crate) time: u64,
-    /// How many commands have panicked.
-    pub(crate) panicked: u64,
-    pub(crate) proposers: BTreeMap<u64, Proposer>,
-    /// When proposers were last looked through.
-    looked: u64,
-}
-
-/// The state machine that the replica executes.
-pub(crate) struct Machine<S: State> {
-    head: Head,
-    undo: Undo<S>,
-    requests: Rc<RefCell<Requests<S>>>,
-    on_event: fn(&Event),
-}
-
-impl<S: State> Machine<S> {
-    pub(crate) fn new(state: S, requests: Rc<RefCell<Requests<S>>>, config: &Config) -> Machine<S> {
-        Machine { head: Head::default(), undo: Undo::new(state), requests, on_event: config.on_event }
-    }
-
-    fn current(&self) -> Snapshot<S> {
-        Snapshot { version: S::VERSION, head: self.head.clone(), state: self.undo.state().clone() }
-    }
-
-    fn become_snapshot(&mut self, snapshot: Option<Snapshot<S>>) -> bool {
-        let Some(Snapshot { version, head, state }) = snapshot else { return false };
-        understand::<S>(version);
-        self.head = head;
-        let old = std::mem::replace(&mut self.undo, Undo::new(state));
-        // To free a large state takes long, and clients wait.
-        std::thread::spawn(move || drop(old));
-        let mut requests = self.requests.borrow_mut();
-        let last = self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
-        requests.took_over(last);
+/// It keeps the bytes for [`StateMachine::restore`].
+impl SnapshotReader for Vec<u8> {
+    fn put(&mut self, bytes: &[u8]) -> bool {
+        self.extend_from_slice(bytes);
         true
     }
-
-    /// The whole command, if this is its last part and it was not executed before.
-    fn collect(&mut self, record: &Record<'_>) -> Option<Vec<u8>> {
-        let time = self.head.time;
-        if time > self.head.looked + FORGOTTEN {
-            self.head.proposers.retain(|_, proposer| proposer.time + FORGOTTEN >= time);
-            self.head.looked = time;
-        }
-        let fresh = || Proposer { last: record.number.wrapping_sub(1), ..Proposer::default() };
-        let proposer = self.head.proposers.entry(record.incarnation).or_insert_with(fresh);
-        if record.number != proposer.last.wrapping_add(1) {
-            return None;
-        }
-        (proposer.last, proposer.time) = (record.number, time);
-        proposer.parts.extend_from_slice(record.bytes);
-        (record.kind == Kind::Last).then(|| std::mem::take(&mut proposer.parts))
-    }
-
-    fn execute(&mut self, record: &Record<'_>) {
-        understand::<S>(record.version);
-        let command = self.collect(record);
-        let is_own = record.incarnation == self.requests.borrow().incarnation;
-        let answer = command.map(|command| {
-            let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
-            let answer = self.undo.apply(command, entry);
-            if let Err(Error::Panicked(message)) = &answer {
-                self.head.panicked += 1;
-                let event = Event::warn("panicked").with("proposer", format_args!("{:016x}", record.incarnation));
-                (self.on_event)(&event.with("number", record.number).with("message", message));
-            }
-            answer
-        });
-        if is_own {
-            self.requests.borrow_mut().executed(record.number, answer);
-        }
-    }
 }
 
-/// Ends the replica if the log has something that this program does not understand. It goes on from there when a newer program is started.
-fn understand<S: State>(version: u16) {
-    if version > S::VERSION {
-        std::panic::resume_unwind(Box::new(format!(
-            "the log has commands of version {version}, and this program understands those up to {}: start a newer one",
-            S::VERSION
-        )));
+/// What is replicated. All replicas execute the same commands in the same order, so the state must depend on nothing else: no clock, no chance.
+pub trait StateMachine {
+    /// Executes a command and appends its answer.
+    fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>);
+    /// Whether a command changes nothing, whatever the state: then it needs no place in the log, and [`read`](StateMachine::read) answers it.
+    fn is_read(&self, _command: &[u8]) -> bool {
+        false
     }
-}
-
-impl<S: State> StateMachine for Machine<S> {
-    fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
-        match Record::read(command) {
-            Some(record) if record.kind == Kind::Read => {
-                let mut requests = self.requests.borrow_mut();
-                if record.incarnation == requests.incarnation {
-                    requests.answer(record.number, self.undo.state());
-                }
-            }
-            Some(record) => self.execute(&record),
-            // A client has found a way to submit bytes of its own. All replicas ignore them.
-            None => {}
-        }
+    /// Appends the answer of such a command, as [`apply`](StateMachine::apply) does. Other replicas do not execute it.
+    fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
+        self.apply(command, answer);
     }
-
-    fn is_read(&self, command: &[u8]) -> bool {
-        Record::read(command).is_some_and(|record| record.kind == Kind::Read)
+    /// The clock of the log, in milliseconds since 1970: what the leader's showed when it proposed the commands that follow, and never less than
+    /// before. All replicas are told the same.
+    fn time(&mut self, _now: u64) {}
+    /// By which version of its commands the log goes: replicas of an earlier one may take part, who understand no later ones. 0: nothing in it says so yet.
+    fn version(&self) -> u32 {
+        u32::MAX
     }
-
-    fn time(&mut self, now: u64) {
-        self.head.time = now;
+    /// Names of what has appeared since the last call, if clients of this replica may [wait](crate::Protocol::waits) for it; `listens`: whether they do. No part of the
+    /// replicated state.
+    fn appeared(&mut self, _listens: bool) -> Vec<Vec<u8>> {
+        vec![]
     }
-
-    fn snapshot(&self, out: &mut Vec<u8>) {
-        self.current().write(&mut |bytes| {
-            out.extend_from_slice(bytes);
-            true
-        });
+    /// Appends the whole state.
+    fn snapshot(&self, out: &mut Vec<u8>);
+    /// The state of now, to be written while commands go on. No client is answered before this returns: a machine with a large state overrides
+    /// it, if it can be copied fast.
+    fn freeze(&self) -> Frozen {
+        let mut written = vec![];
+        self.snapshot(&mut written);
+        Box::new(move |out| out.append(&mut written))
     }
-
-    fn freeze(&self) -> heardof_smr::Frozen {
-        let snapshot = self.current();
-        Box::new(move |out| {
-            snapshot.write(&mut |bytes| {
-                out.extend_from_slice(bytes);
-                true
+    /// Becomes what [`snapshot`](StateMachine::snapshot) wrote; false if it is not that, and then the state does not matter any more.
+    fn restore(&mut self, snapshot: &[u8]) -> bool;
+    /// The same as [`freeze`](StateMachine::freeze) for another replica, which reads the state while it is written. A machine with a large state overrides this and the two that
+    /// follow: then its replicas never have all bytes of a snapshot in memory, and one that returns has the state sooner.
+    fn snapshot_writer(&self) -> SnapshotWriter {
+        let (state, written) = (Mutex::new(Some(self.freeze())), OnceLock::new());
+        Arc::new(move |take| {
+            let bytes = written.get_or_init(|| {
+                let mut bytes = vec![];
+                let state = state.lock().map_or(None, |mut state| state.take());
+                state.into_iter().for_each(|state| state(&mut bytes));
+                bytes
             });
+            take(bytes)
         })
     }
-
-    fn restore(&mut self, snapshot: &[u8]) -> bool {
-        self.become_snapshot(Snapshot::read(snapshot))
-    }
-
-    fn snapshot_writer(&self) -> SnapshotWriter {
-        let snapshot = self.current();
-        std::sync::Arc::new(move |take| snapshot.write(take))
-    }
-
+    /// Reads what a [writer](StateMachine::snapshot_writer) has written.
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
-        Box::new(Reading::<S>::begin())
+        Box::new(vec![])
     }
-
+    /// Becomes what this [reader](StateMachine::snapshot_reader) has read; false if that was no whole snapshot.
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         let reader: Box<dyn Any> = reader;
-        reader.downcast::<Reading<S>>().is_ok_and(|reader| self.become_snapshot(reader.end()))
+        reader.downcast::<Vec<u8>>().is_ok_and(|bytes| self.restore(&bytes))
+    }
+}
+
+/// A state for tests: all commands, one after the other.
+#[cfg(test)]
+#[derive(Default, PartialEq)]
+pub(crate) struct Plain(pub Vec<u8>);
+
+#[cfg(test)]
+impl StateMachine for Plain {
+    fn apply(&mut self, command: &[u8], _: &mut Vec<u8>) {
+        self.0.extend_from_slice(command);
+    }
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(&self.0);
+    }
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        self.0 = snapshot.to_vec();
+        true
     }
 }

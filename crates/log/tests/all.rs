@@ -1,6 +1,9 @@
-//! The handle as a program uses it, with replicas in one process.
+//! The handle as a program uses it, with replicas in one process; whole logs in virtual time.
 
 mod cluster;
 mod commands;
+mod log;
 mod members;
 mod versions;
+mod volatile;
+mod world;

@@ -1,7 +1,7 @@
 //! What becomes of commands and reads.
 
 use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::{Config, Error, Log, MAX_COMMAND};
+use heardof_log::{Config, Error, Log, MAX_PROPOSAL};
 use std::future::Future;
 use std::pin::pin;
 use std::sync::Arc;
@@ -72,7 +72,7 @@ fn long_commands_are_executed_and_too_long_ones_refused() {
         let before = logs[1].read(|state| state.text).wait().expect("it answers");
         assert_eq!(logs[0].propose(Command::Text("x".repeat(length))).wait(), Ok(before + length as u64));
     }
-    let refused = logs[0].propose(Command::Text("x".repeat(MAX_COMMAND))).wait();
+    let refused = logs[0].propose(Command::Text("x".repeat(MAX_PROPOSAL))).wait();
     assert!(matches!(&refused, Err(Error::Refused(why)) if why.contains("at most")), "{refused:?}");
 }
 

@@ -1,8 +1,8 @@
 //! Replicas that come, go, and come back with what they have on their disks.
 
 use crate::cluster::{Command, Counters, add, configs, open};
+use heardof_log::admin::{Access, members, remove};
 use heardof_log::{Config, Log};
-use heardof_smr::admin::{Access, members, remove};
 use std::path::{Path, PathBuf};
 
 fn folder(name: &str) -> PathBuf {

@@ -7,11 +7,11 @@ use super::session::Session;
 use std::path::PathBuf;
 
 const STORE: [&str; 3] = [
-    "cargo run --release -p heardof-smr -- --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-smr -- --id 1 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-smr -- --id 2 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 1 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
+    "cargo run --release -p heardof-store -- --id 2 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
 ];
-const STARTED: &str = "crates/smr/tests/service/ starts three of them, and speaks to them";
+const STARTED: &str = "crates/store/tests/service/ starts three of them, and speaks to them";
 
 /// What is shown and not run here, and why. What is neither run nor in this list is a failure, and so is an entry that nothing shows.
 const SKIPPED: [(&str, &str); 14] = [
@@ -27,7 +27,7 @@ const SKIPPED: [(&str, &str); 14] = [
     ("heardof-store --certificates certificates --config heardof-store.toml --id 1", STARTED),
     ("redis-cli --tls --cacert certificates/ca.pem -p 6381 get greeting", STARTED),
     ("cargo test", "this test is part of it"),
-    ("cargo run --profile production -p heardof-smr --example workload", "it measures, and its build takes minutes"),
+    ("cargo run --profile production -p heardof-log --example workload", "it measures, and its build takes minutes"),
     (
         "cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds 4000",
         "it takes minutes; the crate has a short version as its test",

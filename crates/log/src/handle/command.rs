@@ -1,0 +1,100 @@
+//! Commands as they stand in the log.
+//!
+//! ```text
+//!   kind 1 │ version 2 │ incarnation 8 │ number 8 │ command, MessagePack
+//! ```
+//!
+//! A command that is longer than a slot takes stands there in parts, each with a number of its own; it is executed with the last part.
+
+/// How many bytes a command may have when it is written down.
+pub const MAX_PROPOSAL: usize = 64 << 20;
+
+/// How many bytes stand before the command.
+const HEAD: usize = 19;
+/// How many bytes of a command one part has at most.
+const PART: usize = crate::MAX_COMMAND - HEAD;
+
+/// What a record of the log is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Kind {
+    /// The last part of a command, or the whole.
+    Last,
+    /// A part after which others come.
+    Part,
+    /// A question about the state, which only the replica that asks understands.
+    Read,
+}
+
+/// A record of the log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Record<'a> {
+    pub(crate) kind: Kind,
+    /// The [version](crate::State::VERSION) of the command.
+    pub(crate) version: u16,
+    /// Which run of which program has proposed it.
+    pub(crate) incarnation: u64,
+    /// The how manieth it is of this run. Reads are counted by themselves.
+    pub(crate) number: u64,
+    pub(crate) bytes: &'a [u8],
+}
+
+impl<'a> Record<'a> {
+    /// `None`: nothing of this crate.
+    pub(crate) fn read(record: &'a [u8]) -> Option<Record<'a>> {
+        let (kind, rest) = record.split_first()?;
+        let (version, rest) = rest.split_first_chunk::<2>()?;
+        let (incarnation, rest) = rest.split_first_chunk::<8>()?;
+        let (number, bytes) = rest.split_first_chunk::<8>()?;
+        let kind = match kind {
+            0 => Kind::Last,
+            1 => Kind::Part,
+            2 => Kind::Read,
+            _ => return None,
+        };
+        let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));
+        Some(Record { kind, version: u16::from_le_bytes(*version), incarnation, number, bytes })
+    }
+
+    pub(crate) fn write(&self, out: &mut Vec<u8>) {
+        out.push(self.kind as u8);
+        out.extend_from_slice(&self.version.to_le_bytes());
+        out.extend_from_slice(&self.incarnation.to_le_bytes());
+        out.extend_from_slice(&self.number.to_le_bytes());
+        out.extend_from_slice(self.bytes);
+    }
+}
+
+/// The parts of a command, the last one marked. An empty command is one part.
+pub(crate) fn parts(command: &[u8]) -> impl Iterator<Item = (Kind, &[u8])> {
+    let count = command.len().div_ceil(PART).max(1);
+    (1..=count).map(move |k| {
+        let end = command.len().min(k * PART);
+        (if k == count { Kind::Last } else { Kind::Part }, &command[(k - 1) * PART..end])
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_are_read_as_they_were_written() {
+        for length in [0, 1, PART, PART + 1, 3 * PART, 3 * PART + 5] {
+            let command: Vec<u8> = (0..length).map(|k| k as u8).collect();
+            let mut whole = vec![];
+            let mut ends = 0;
+            for (number, (kind, bytes)) in parts(&command).enumerate() {
+                let record = Record { kind, version: 3, incarnation: u64::MAX - 1, number: number as u64, bytes };
+                let mut written = vec![];
+                record.write(&mut written);
+                assert!(written.len() <= crate::MAX_COMMAND);
+                assert_eq!(Record::read(&written), Some(record));
+                whole.extend_from_slice(bytes);
+                ends += usize::from(kind == Kind::Last);
+            }
+            assert_eq!((whole, ends), (command, 1), "{length} bytes");
+        }
+        assert_eq!(Record::read(&[9; 40]), None);
+        assert_eq!(Record::read(&[0; 18]), None);
+    }
+}

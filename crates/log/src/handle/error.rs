@@ -1,0 +1,39 @@
+//! Why there is no answer.
+
+use std::fmt;
+
+/// Why a request has no answer. Each variant says whether the command may have been executed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Error {
+    /// The replica did not start, or has ended with an error. The command was not executed, and will not be.
+    Failed(String),
+    /// The replica was closed. The command was not executed, and will not be.
+    Closed,
+    /// The command cannot be written down, or is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL). It was not executed.
+    Refused(String),
+    /// The command may have been executed: the replica ended before it knew, or took over a state in which it had been.
+    Unknown,
+    /// [`State::apply`](crate::State::apply) panicked, on every replica, with this message. The state is as it was before the command.
+    Panicked(String),
+}
+
+impl Error {
+    /// Whether the command has certainly changed nothing, so that it can be proposed again.
+    pub fn is_not_executed(&self) -> bool {
+        !matches!(self, Error::Unknown)
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Failed(why) => write!(f, "the replica does not run: {why}"),
+            Error::Closed => f.write_str("not executed: the replica was closed"),
+            Error::Refused(why) => write!(f, "not executed: {why}"),
+            Error::Unknown => f.write_str("unknown whether the command was executed"),
+            Error::Panicked(message) => write!(f, "not executed: the state machine panicked: {message}"),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

@@ -1,0 +1,203 @@
+//! A state as the log replicates it: each command is executed once, and one that panics changes nothing.
+
+use super::command::{Kind, Record};
+use super::requests::Requests;
+use super::snapshot::{Reading, Snapshot};
+use super::undo::Undo;
+use crate::{Config, Error};
+use crate::{Event, SnapshotReader, SnapshotWriter, StateMachine};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::any::Any;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// What is replicated. All replicas execute the same commands in the same order, so [`apply`](State::apply) must depend on nothing but its
+/// arguments: no clock, no random numbers, no map with an order of its own.
+///
+/// The state is cloned for snapshots while commands go on. For a large state take maps of which a clone is cheap, such as those of the crate `imbl`.
+pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
+    /// What changes the state.
+    type Command: Serialize + DeserializeOwned;
+    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the command keeps it.
+    type Answer: Send + 'static;
+
+    /// The newest version of the commands that this program understands. A replica that finds a newer one in the log ends with an error; it must
+    /// not guess. See [`Config::propose_as`].
+    const VERSION: u16 = 1;
+
+    /// Executes a command.
+    fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
+}
+
+/// What the log knows of a command.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Entry {
+    /// The clock of the leader when it proposed the command, since 1970; never earlier than that of the command before. The same on all replicas.
+    pub time: Duration,
+    /// The [version](State::VERSION) as which the command was proposed.
+    pub version: u16,
+}
+
+/// After so long without a command a run of a program is forgotten, in milliseconds.
+const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
+
+/// What is known of the commands of one run of a program.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Proposer {
+    /// The number of the last part that was executed.
+    pub(crate) last: u64,
+    /// When that was.
+    time: u64,
+    /// The parts of a command whose last one is still to come.
+    parts: Vec<u8>,
+}
+
+/// What is replicated besides the state of the program.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Head {
+    pub(crate) time: u64,
+    /// How many commands have panicked.
+    pub(crate) panicked: u64,
+    pub(crate) proposers: BTreeMap<u64, Proposer>,
+    /// When proposers were last looked through.
+    looked: u64,
+}
+
+/// The state machine that the replica executes.
+pub(crate) struct Machine<S: State> {
+    head: Head,
+    undo: Undo<S>,
+    requests: Rc<RefCell<Requests<S>>>,
+    on_event: fn(&Event),
+}
+
+impl<S: State> Machine<S> {
+    pub(crate) fn new(state: S, requests: Rc<RefCell<Requests<S>>>, config: &Config) -> Machine<S> {
+        Machine { head: Head::default(), undo: Undo::new(state), requests, on_event: config.on_event }
+    }
+
+    fn current(&self) -> Snapshot<S> {
+        Snapshot { version: S::VERSION, head: self.head.clone(), state: self.undo.state().clone() }
+    }
+
+    fn become_snapshot(&mut self, snapshot: Option<Snapshot<S>>) -> bool {
+        let Some(Snapshot { version, head, state }) = snapshot else { return false };
+        understand::<S>(version);
+        self.head = head;
+        let old = std::mem::replace(&mut self.undo, Undo::new(state));
+        // To free a large state takes long, and clients wait.
+        std::thread::spawn(move || drop(old));
+        let mut requests = self.requests.borrow_mut();
+        let last = self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
+        requests.took_over(last);
+        true
+    }
+
+    /// The whole command, if this is its last part and it was not executed before.
+    fn collect(&mut self, record: &Record<'_>) -> Option<Vec<u8>> {
+        let time = self.head.time;
+        if time > self.head.looked + FORGOTTEN {
+            self.head.proposers.retain(|_, proposer| proposer.time + FORGOTTEN >= time);
+            self.head.looked = time;
+        }
+        let fresh = || Proposer { last: record.number.wrapping_sub(1), ..Proposer::default() };
+        let proposer = self.head.proposers.entry(record.incarnation).or_insert_with(fresh);
+        if record.number != proposer.last.wrapping_add(1) {
+            return None;
+        }
+        (proposer.last, proposer.time) = (record.number, time);
+        proposer.parts.extend_from_slice(record.bytes);
+        (record.kind == Kind::Last).then(|| std::mem::take(&mut proposer.parts))
+    }
+
+    fn execute(&mut self, record: &Record<'_>) {
+        understand::<S>(record.version);
+        let command = self.collect(record);
+        let is_own = record.incarnation == self.requests.borrow().incarnation;
+        let answer = command.map(|command| {
+            let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
+            let answer = self.undo.apply(command, entry);
+            if let Err(Error::Panicked(message)) = &answer {
+                self.head.panicked += 1;
+                let event = Event::warn("panicked").with("proposer", format_args!("{:016x}", record.incarnation));
+                (self.on_event)(&event.with("number", record.number).with("message", message));
+            }
+            answer
+        });
+        if is_own {
+            self.requests.borrow_mut().executed(record.number, answer);
+        }
+    }
+}
+
+/// Ends the replica if the log has something that this program does not understand. It goes on from there when a newer program is started.
+fn understand<S: State>(version: u16) {
+    if version > S::VERSION {
+        std::panic::resume_unwind(Box::new(format!(
+            "the log has commands of version {version}, and this program understands those up to {}: start a newer one",
+            S::VERSION
+        )));
+    }
+}
+
+impl<S: State> StateMachine for Machine<S> {
+    fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
+        match Record::read(command) {
+            Some(record) if record.kind == Kind::Read => {
+                let mut requests = self.requests.borrow_mut();
+                if record.incarnation == requests.incarnation {
+                    requests.answer(record.number, self.undo.state());
+                }
+            }
+            Some(record) => self.execute(&record),
+            // A client has found a way to submit bytes of its own. All replicas ignore them.
+            None => {}
+        }
+    }
+
+    fn is_read(&self, command: &[u8]) -> bool {
+        Record::read(command).is_some_and(|record| record.kind == Kind::Read)
+    }
+
+    fn time(&mut self, now: u64) {
+        self.head.time = now;
+    }
+
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        self.current().write(&mut |bytes| {
+            out.extend_from_slice(bytes);
+            true
+        });
+    }
+
+    fn freeze(&self) -> crate::Frozen {
+        let snapshot = self.current();
+        Box::new(move |out| {
+            snapshot.write(&mut |bytes| {
+                out.extend_from_slice(bytes);
+                true
+            });
+        })
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        self.become_snapshot(Snapshot::read(snapshot))
+    }
+
+    fn snapshot_writer(&self) -> SnapshotWriter {
+        let snapshot = self.current();
+        std::sync::Arc::new(move |take| snapshot.write(take))
+    }
+
+    fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
+        Box::new(Reading::<S>::begin())
+    }
+
+    fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
+        let reader: Box<dyn Any> = reader;
+        reader.downcast::<Reading<S>>().is_ok_and(|reader| self.become_snapshot(reader.end()))
+    }
+}

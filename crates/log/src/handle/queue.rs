@@ -1,0 +1,202 @@
+//! The way from handles in any thread to the replica in its own.
+
+use super::pending::Sender;
+use super::requests::{Question, Requests};
+use super::status::{Board, Status};
+use crate::{Embedded, Protocol, ReplicaHandle};
+use crate::{Error, Log, State};
+use heardof_net::Waker;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// A command as bytes, and who waits for its answer.
+pub(crate) type Proposal<S> = (Vec<u8>, Sender<<S as State>::Answer>);
+
+/// What handles and the replica share.
+pub(crate) struct Queue<S: State> {
+    waiting: Mutex<Waiting<S>>,
+    pub(crate) board: Arc<Board>,
+}
+
+/// What the replica has not taken yet.
+struct Waiting<S: State> {
+    commands: Vec<Proposal<S>>,
+    questions: Vec<Question<S>>,
+    waker: Option<Waker>,
+    /// The replica was woken, and has not looked since.
+    woken: bool,
+    /// Who gets the first handle, when the replica takes part.
+    opening: Option<Sender<Log<S>>>,
+    life: Life,
+}
+
+/// What has become of the replica.
+enum Life {
+    Runs,
+    /// It is to end; these wait for that.
+    Closing(Vec<Sender<()>>),
+    Ended(Error),
+}
+
+impl<S: State> Queue<S> {
+    pub(crate) fn new(opening: Sender<Log<S>>) -> Queue<S> {
+        let opening = Some(opening);
+        let waiting = Waiting { commands: vec![], questions: vec![], waker: None, woken: false, opening, life: Life::Runs };
+        Queue { waiting: Mutex::new(waiting), board: Arc::default() }
+    }
+
+    fn waiting(&self) -> MutexGuard<'_, Waiting<S>> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Puts something into the queue, or says why there is no replica to take it.
+    fn put<T>(&self, what: T, put: impl FnOnce(&mut Waiting<S>, T)) -> Result<(), (T, Error)> {
+        let mut waiting = self.waiting();
+        match &waiting.life {
+            Life::Runs => {}
+            Life::Closing(_) => return Err((what, Error::Closed)),
+            Life::Ended(why) => return Err((what, why.clone())),
+        }
+        put(&mut waiting, what);
+        waiting.wake();
+        Ok(())
+    }
+
+    pub(crate) fn propose(&self, proposal: Proposal<S>) {
+        if let Err(((_, answer), why)) = self.put(proposal, |waiting, proposal| waiting.commands.push(proposal)) {
+            // Nobody waits for it any more, perhaps.
+            let _ = answer.send(Err(why));
+        }
+    }
+
+    pub(crate) fn ask(&self, question: Question<S>) {
+        if let Err((question, why)) = self.put(question, |waiting, question| waiting.questions.push(question)) {
+            question(Err(why));
+        }
+    }
+
+    /// Asks the replica to end; `ended` is told when it has.
+    pub(crate) fn close(&self, ended: Option<Sender<()>>) {
+        let mut waiting = self.waiting();
+        match &mut waiting.life {
+            Life::Runs => waiting.life = Life::Closing(ended.into_iter().collect()),
+            Life::Closing(senders) => senders.extend(ended),
+            Life::Ended(_) => ended.into_iter().for_each(|ended| _ = ended.send(Ok(()))),
+        }
+        waiting.wake();
+    }
+
+    /// The replica has ended, and takes nothing any more.
+    pub(crate) fn end(&self, why: &Error) {
+        let mut waiting = self.waiting();
+        let life = std::mem::replace(&mut waiting.life, Life::Ended(why.clone()));
+        let (commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
+        let opening = waiting.opening.take();
+        drop(waiting);
+        opening.into_iter().for_each(|opening| _ = opening.send(Err(why.clone())));
+        commands.into_iter().for_each(|(_, answer)| _ = answer.send(Err(why.clone())));
+        questions.into_iter().for_each(|question| question(Err(why.clone())));
+        self.board.end(why);
+        if let Life::Closing(senders) = life {
+            senders.into_iter().for_each(|ended| _ = ended.send(Ok(())));
+        }
+    }
+}
+
+impl<S: State> Waiting<S> {
+    fn wake(&mut self) {
+        if let Some(waker) = self.waker.as_ref().filter(|_| !self.woken) {
+            waker.wake();
+            self.woken = true;
+        }
+    }
+}
+
+/// The program's side of the replica's loop.
+pub(crate) struct Program<S: State> {
+    pub(crate) queue: Arc<Queue<S>>,
+    pub(crate) requests: Rc<RefCell<Requests<S>>>,
+    pub(crate) version: u16,
+    /// The first handle was given out.
+    pub(crate) is_open: bool,
+}
+
+impl<S: State> Program<S> {
+    /// Takes what handles have put into the queue.
+    fn take(&self) {
+        let mut waiting = self.queue.waiting();
+        waiting.woken = false;
+        let (commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
+        drop(waiting);
+        let mut requests = self.requests.borrow_mut();
+        commands.into_iter().for_each(|(command, answer)| requests.put_command(self.version, &command, answer));
+        questions.into_iter().for_each(|question| requests.put_question(question));
+    }
+
+    fn post_status(&mut self, replica: &dyn ReplicaHandle) {
+        let figures = replica.figures();
+        self.queue.board.post(Status {
+            applied: figures.applied,
+            takes_part: figures.takes_part,
+            leader: replica.leader(),
+            leads: figures.leads,
+            replicas: figures.replicas,
+            open: figures.open,
+        });
+        if figures.takes_part && !std::mem::replace(&mut self.is_open, true) {
+            let opening = self.queue.waiting().opening.take();
+            // If nobody wants it, the last handle goes here, and closes the replica.
+            opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
+        }
+    }
+}
+
+impl<S: State> Embedded for Program<S> {
+    fn begin(&mut self, waker: Waker) {
+        self.requests.borrow_mut().submit_again();
+        self.queue.waiting().waker = Some(waker);
+    }
+
+    fn submit(&mut self, kind: crate::Requests, replica: &mut dyn ReplicaHandle) -> bool {
+        match kind {
+            crate::Requests::Commands => {
+                self.take();
+                self.post_status(replica);
+                let mut requests = self.requests.borrow_mut();
+                while replica.room() > 0
+                    && let Some(record) = requests.submit()
+                {
+                    replica.submit(record);
+                }
+                requests.has_commands()
+            }
+            crate::Requests::Reads => {
+                let mut requests = self.requests.borrow_mut();
+                while replica.room() > 0
+                    && let Some(record) = requests.ask()
+                {
+                    replica.submit(&record);
+                }
+                requests.has_questions()
+            }
+        }
+    }
+
+    fn ends(&self) -> bool {
+        matches!(self.queue.waiting().life, Life::Closing(_))
+    }
+}
+
+impl<S: State> Protocol for Program<S> {
+    type Connection = ();
+
+    /// Only replicas have something to say at this port.
+    fn hear(&mut self, (): &mut (), _bytes: &[u8], _replica: &mut dyn ReplicaHandle) -> Option<usize> {
+        None
+    }
+    fn answer(&mut self, (): &mut (), _answer: &[u8], _out: &mut Vec<u8>) {}
+    fn embedded(&mut self) -> Option<&mut dyn Embedded> {
+        Some(self)
+    }
+}

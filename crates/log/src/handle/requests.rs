@@ -1,0 +1,136 @@
+//! Requests of this program that have no answer yet. The replica's thread owns them: the state machine answers, the queue submits.
+
+use super::command::{Kind, Record, parts};
+use super::pending::Sender;
+use crate::{Error, State};
+use std::collections::{BTreeMap, VecDeque};
+
+/// A closure that reads the state and answers.
+pub(crate) type Question<S> = Box<dyn FnOnce(Result<&S, Error>) + Send>;
+
+/// A record that is not executed yet.
+struct Part<S: State> {
+    number: u64,
+    record: Vec<u8>,
+    /// The last part of a command has it.
+    answer: Option<Sender<S::Answer>>,
+}
+
+/// What this program has asked for.
+pub(crate) struct Requests<S: State> {
+    /// Which run of which program this is.
+    pub(crate) incarnation: u64,
+    parts: VecDeque<Part<S>>,
+    /// How many of `parts`, from the front, the replica has.
+    submitted: usize,
+    next_part: u64,
+    questions: BTreeMap<u64, Question<S>>,
+    /// Questions that the replica does not have.
+    unasked: VecDeque<u64>,
+    next_question: u64,
+}
+
+impl<S: State> Requests<S> {
+    pub(crate) fn new(incarnation: u64) -> Requests<S> {
+        let (parts, questions, unasked) = (VecDeque::new(), BTreeMap::new(), VecDeque::new());
+        Requests { incarnation, parts, submitted: 0, next_part: 1, questions, unasked, next_question: 1 }
+    }
+
+    pub(crate) fn put_command(&mut self, version: u16, command: &[u8], answer: Sender<S::Answer>) {
+        let mut answer = Some(answer);
+        for (kind, bytes) in parts(command) {
+            let number = self.next_part;
+            self.next_part += 1;
+            let mut record = Vec::new();
+            Record { kind, version, incarnation: self.incarnation, number, bytes }.write(&mut record);
+            self.parts.push_back(Part { number, record, answer: if kind == Kind::Last { answer.take() } else { None } });
+        }
+    }
+
+    pub(crate) fn put_question(&mut self, question: Question<S>) {
+        self.unasked.push_back(self.next_question);
+        self.questions.insert(self.next_question, question);
+        self.next_question += 1;
+    }
+
+    /// The next record of a command for the replica.
+    pub(crate) fn submit(&mut self) -> Option<&[u8]> {
+        let part = self.parts.get(self.submitted)?;
+        self.submitted += 1;
+        Some(&part.record)
+    }
+
+    pub(crate) fn has_commands(&self) -> bool {
+        self.submitted < self.parts.len()
+    }
+
+    /// The next question for the replica, as a record.
+    pub(crate) fn ask(&mut self) -> Option<Vec<u8>> {
+        let number = self.unasked.pop_front()?;
+        let mut record = Vec::new();
+        Record { kind: Kind::Read, version: 0, incarnation: self.incarnation, number, bytes: &[] }.write(&mut record);
+        Some(record)
+    }
+
+    pub(crate) fn has_questions(&self) -> bool {
+        !self.unasked.is_empty()
+    }
+
+    /// The replica has forgotten what is not executed: it gets everything again. The state ignores what it has executed already.
+    pub(crate) fn submit_again(&mut self) {
+        self.submitted = 0;
+        self.ask_again();
+    }
+
+    /// Questions get new numbers: the replica may still have the old ones.
+    fn ask_again(&mut self) {
+        self.unasked.clear();
+        for question in std::mem::take(&mut self.questions).into_values() {
+            self.put_question(question);
+        }
+    }
+
+    /// A part was executed; with the last one of a command comes its answer.
+    pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<S::Answer, Error>>) {
+        self.forget_before(number);
+        if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
+            self.submitted = self.submitted.saturating_sub(1);
+            if let (Some(sender), Some(answer)) = (part.answer, answer) {
+                // Nobody waits for it any more, perhaps.
+                let _ = sender.send(answer);
+            }
+        }
+    }
+
+    /// The state of another replica was taken over, in which commands up to `last` are executed: their answers are lost.
+    pub(crate) fn took_over(&mut self, last: u64) {
+        self.forget_before(last + 1);
+        self.ask_again();
+    }
+
+    fn forget_before(&mut self, number: u64) {
+        while let Some(part) = self.parts.pop_front_if(|part| part.number < number) {
+            self.submitted = self.submitted.saturating_sub(1);
+            if let Some(sender) = part.answer {
+                let _ = sender.send(Err(Error::Unknown));
+            }
+        }
+    }
+
+    /// Answers a question from the state.
+    pub(crate) fn answer(&mut self, number: u64, state: &S) {
+        if let Some(question) = self.questions.remove(&number) {
+            question(Ok(state));
+        }
+    }
+
+    /// The replica has ended: what it had may be executed by the others.
+    pub(crate) fn end(&mut self, why: &Error) {
+        for (k, part) in std::mem::take(&mut self.parts).into_iter().enumerate() {
+            if let Some(sender) = part.answer {
+                let _ = sender.send(Err(if k < self.submitted { Error::Unknown } else { why.clone() }));
+            }
+        }
+        std::mem::take(&mut self.questions).into_values().for_each(|question| question(Err(why.clone())));
+    }
+}

@@ -1,0 +1,126 @@
+//! How a replica is doing.
+
+use super::pending::{Pending, Sender};
+use crate::Error;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// How a replica is doing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Status {
+    /// How many slots of the log it has applied.
+    pub applied: u64,
+    /// Whether it takes part in decisions. One that has just started asks the others first what it may have forgotten.
+    pub takes_part: bool,
+    /// The leader's peer address, as far as this replica knows.
+    pub leader: Option<SocketAddr>,
+    /// Whether this replica is the leader.
+    pub leads: bool,
+    /// How many replicas there are.
+    pub replicas: usize,
+    /// How many requests of this program the log has taken and not executed.
+    pub open: u64,
+}
+
+impl Status {
+    /// Whether anything has changed that is not a mere count.
+    fn is_as(&self, other: &Status) -> bool {
+        let without_counts = |status: &Status| Status { applied: 0, open: 0, ..*status };
+        without_counts(self) == without_counts(other)
+    }
+}
+
+/// The last status, and those who wait for another.
+#[derive(Debug, Default)]
+pub(crate) struct Board(Mutex<Posted>);
+
+#[derive(Debug, Default)]
+struct Posted {
+    status: Status,
+    /// How often it has changed.
+    changes: u64,
+    waiting: Vec<Sender<(u64, Status)>>,
+    ended: Option<Error>,
+}
+
+impl Board {
+    fn posted(&self) -> std::sync::MutexGuard<'_, Posted> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn status(&self) -> Status {
+        self.posted().status
+    }
+
+    pub(crate) fn post(&self, status: Status) {
+        let mut posted = self.posted();
+        let is_new = !posted.status.is_as(&status);
+        posted.status = status;
+        if is_new {
+            posted.changes += 1;
+            let changes = posted.changes;
+            posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok((changes, status))));
+        }
+    }
+
+    pub(crate) fn end(&self, why: &Error) {
+        let mut posted = self.posted();
+        posted.ended = Some(why.clone());
+        posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Err(why.clone())));
+    }
+}
+
+/// Follows the status of a replica.
+#[derive(Clone, Debug)]
+pub struct Watch {
+    board: Arc<Board>,
+    seen: u64,
+}
+
+impl Watch {
+    pub(crate) fn new(board: Arc<Board>) -> Watch {
+        Watch { board, seen: 0 }
+    }
+
+    /// The status of now.
+    pub fn now(&self) -> Status {
+        self.board.status()
+    }
+
+    /// The next status in which more than a count differs from the last one that this returned; the first call returns at once if there is one.
+    ///
+    /// # Errors
+    /// If the replica has ended.
+    pub async fn changed(&mut self) -> Result<Status, Error> {
+        let next = self.next();
+        self.saw(next.await)
+    }
+
+    /// The same for a thread.
+    ///
+    /// # Errors
+    /// If the replica has ended.
+    pub fn wait(&mut self) -> Result<Status, Error> {
+        let next = self.next();
+        self.saw(next.wait())
+    }
+
+    fn next(&self) -> Pending<(u64, Status)> {
+        let mut posted = self.board.posted();
+        if let Some(why) = &posted.ended {
+            return Pending::known(Err(why.clone()));
+        }
+        if posted.changes > self.seen {
+            return Pending::known(Ok((posted.changes, posted.status)));
+        }
+        let (sender, pending) = Pending::new();
+        posted.waiting.push(sender);
+        pending
+    }
+
+    fn saw(&mut self, next: Result<(u64, Status), Error>) -> Result<Status, Error> {
+        let (changes, status) = next?;
+        self.seen = changes;
+        Ok(status)
+    }
+}

@@ -1,0 +1,447 @@
+//! What a replica must not forget, as bytes of [`heardof_node::storage`].
+//!
+//! ```text
+//!   slot s, round r      a vote: what it adopted, and when
+//!   slot s, over         what the slot has decided, where that is not the last vote in it
+//!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote
+//!   lives                who was there when the log began
+//! ```
+//!
+//! So the values of a log are written once. A mark waits for the next vote: whoever has forgotten how far it was finds out.
+
+use crate::batch::Batch;
+use crate::files::visit_file;
+use crate::machine::{StateMachine, TakePiece};
+use crate::planted::{Bug, planted};
+use crate::replica::{Incarnations, Past, Replica, Vote, WINDOW};
+use heardof_core::Phase;
+use heardof_node::InstanceId;
+use heardof_node::storage::{self, Entry, Log, Owner, Refusal};
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::Range;
+use std::path::Path;
+
+/// Stands where a slot has its number.
+pub(crate) const MARK: u64 = u64::MAX;
+const LIVES: u64 = u64::MAX - 1;
+/// How many slots a replica may lead beyond what it has applied, before something must be written again.
+const AHEAD: u64 = 4 * WINDOW;
+/// How many bytes may wait for a vote to be written with.
+const MUCH: usize = 1 << 20;
+/// How many bytes of a snapshot are in one entry.
+const CHUNK: usize = 1 << 20;
+
+/// The writing end.
+#[derive(Debug)]
+pub struct Journal {
+    log: Log,
+    /// Who waits for what is written next.
+    waits: Vec<(InstanceId, u64)>,
+    /// In which epoch of the replicas.
+    epoch: u64,
+    /// Votes in slots that are not applied.
+    votes: BTreeMap<u64, Vote>,
+    /// What the slots from the first to the second have decided can be read. What was before is in the snapshot, if that was written in time, or
+    /// in journals before: a replica that has taken the state of another one has slots of which neither knows.
+    begun: u64,
+    noted: u64,
+    /// How many bytes are not written, more or less.
+    size: usize,
+    reserved: u64,
+    tells_lives: bool,
+}
+
+/// Bytes to be written at once; then whoever waits goes on.
+#[derive(Debug)]
+pub struct Write {
+    /// The bytes.
+    pub bytes: Vec<u8>,
+    /// Instances, and the rounds that they enter.
+    waits: Vec<(InstanceId, u64)>,
+    /// In which epoch of the replicas: in the next one an instance with the same number waits for votes of its own.
+    epoch: u64,
+    /// Then the replica may lead the slots before this one.
+    pub reserves: u64,
+}
+
+impl Write {
+    /// It is durable: the replica may lead further. Who goes on now: instances, and the rounds that they enter.
+    pub fn done<S: StateMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
+        replica.reserve(self.reserves);
+        if self.epoch == replica.epoch() { self.waits } else { vec![] }
+    }
+}
+
+fn put_vote(log: &mut Log, slot: u64, Vote { epoch, round, ts, x }: &Vote) {
+    // 0: it has not voted.
+    let ts = ts.map_or(0, |phase| phase.number() as u64 + 1);
+    log.put_parts(slot, Some(*round), &[&epoch.to_le_bytes(), &ts.to_le_bytes(), x.bytes()]);
+}
+
+fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
+    let (epoch, bytes) = bytes.split_first_chunk()?;
+    let (ts, batch) = bytes.split_first_chunk()?;
+    let ts = u64::from_le_bytes(*ts).checked_sub(1).map(|phase| Phase::new(phase as usize));
+    Some(Vote { epoch: u64::from_le_bytes(*epoch), round, ts, x: Batch::from_bytes(batch).ok()? })
+}
+
+impl Journal {
+    /// A journal that goes on where `replica` is, and its first bytes: they go together with a [snapshot](write_snapshot) of now.
+    pub fn new<S: StateMachine>(owner: &Owner, replica: &Replica<S>, votes: BTreeMap<u64, Vote>) -> (Journal, Write) {
+        let (mut bytes, log) = storage::create(owner);
+        let noted = replica.applied();
+        let mut journal =
+            Journal { log, waits: vec![], epoch: replica.epoch(), votes, begun: noted, noted, size: 0, reserved: 0, tells_lives: false };
+        let Journal { log, votes, .. } = &mut journal;
+        votes.retain(|slot, _| *slot >= noted);
+        votes.iter().for_each(|(slot, kept)| put_vote(log, *slot, kept));
+        replica.remembered().iter().for_each(|(slot, batch)| log.put_parts(*slot, None, &[batch.bytes()]));
+        let first = journal.seal(replica);
+        bytes.extend(first.bytes);
+        (journal, Write { bytes, ..first })
+    }
+
+    /// The same, for a journal that may have to go on.
+    pub(crate) fn votes(&self) -> &BTreeMap<u64, Vote> {
+        &self.votes
+    }
+
+    /// Who waits for what was not written yet: another journal that begins with all votes is as good.
+    pub(crate) fn take_waits(&mut self) -> Vec<(InstanceId, u64)> {
+        std::mem::take(&mut self.waits)
+    }
+
+    /// The votes in slots that are not applied.
+    pub fn into_votes(self) -> BTreeMap<u64, Vote> {
+        self.votes
+    }
+
+    /// Takes over what is new. False: the replica has taken the state of another one, and it takes a snapshot to know what it knows.
+    pub fn note<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> bool {
+        if self.epoch != replica.epoch() {
+            self.epoch = replica.epoch();
+            self.waits.clear();
+        }
+        for (slot, kept) in replica.votes_to_store() {
+            self.waits.push((slot, kept.round));
+            // What a slot has decided may have been learned while its instance went on here. Its votes must not be taken for that.
+            if slot >= self.noted && !planted(Bug::VoteUnkept) {
+                self.size += kept.x.bytes().len();
+                put_vote(&mut self.log, slot, &kept);
+                self.votes.insert(slot, kept);
+            }
+        }
+        let Some(batches) = replica.log_from(self.noted) else { return false };
+        for batch in batches {
+            if self.votes.remove(&self.noted).is_none_or(|kept| kept.x.bytes() != batch) {
+                self.size += batch.len();
+                self.log.put_parts(self.noted, None, &[batch]);
+            }
+            self.noted += 1;
+        }
+        true
+    }
+
+    /// What is to be written now, if somebody waits for it.
+    pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
+        let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
+        urgent.then(|| self.seal(replica))
+    }
+
+    fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {
+        self.reserved = replica.applied() + AHEAD;
+        let from = replica.votes_from().unwrap_or(u64::MAX);
+        if !self.tells_lives && *replica.incarnations() != Incarnations::default() {
+            self.tells_lives = true;
+            self.log.put_parts(LIVES, None, &[&replica.incarnations().to_bytes()]);
+        }
+        self.log.put_parts(MARK, Some(self.noted), &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()]);
+        self.size = 0;
+        Write {
+            bytes: self.log.seal().expect("there is a mark"),
+            waits: std::mem::take(&mut self.waits),
+            epoch: self.epoch,
+            reserves: self.reserved,
+        }
+    }
+}
+
+/// A snapshot as the content of a file.
+pub fn write_snapshot(owner: &Owner, snapshot: &[u8]) -> Vec<u8> {
+    let mut file = vec![];
+    let write = |bytes: &[u8]| {
+        file.extend_from_slice(bytes);
+        Ok(())
+    };
+    write_snapshot_file(owner, &|take| take(snapshot), write).expect("memory can be written");
+    file
+}
+
+/// The same for a state that is written in pieces. How many bytes it is.
+pub(crate) fn write_snapshot_file(
+    owner: &Owner,
+    state: &dyn Fn(&mut TakePiece<'_>) -> bool,
+    mut write: impl FnMut(&[u8]) -> io::Result<()>,
+) -> io::Result<u64> {
+    let (head, mut log) = storage::create(owner);
+    let (mut parts, mut length, mut part, mut written) = (0, 0, Vec::with_capacity(CHUNK), write(&head));
+    let mut put = |k: u64, round: Option<u64>, bytes: &[u8]| {
+        log.put_parts(k, round, &[bytes]);
+        write(&log.seal().expect("there is an entry"))
+    };
+    state(&mut |mut bytes| {
+        length += bytes.len() as u64;
+        while written.is_ok() && part.len() + bytes.len() >= CHUNK {
+            let (first, more) = bytes.split_at(CHUNK - part.len());
+            part.extend_from_slice(first);
+            written = put(parts, None, &part);
+            (parts, bytes) = (parts + 1, more);
+            part.clear();
+        }
+        part.extend_from_slice(bytes);
+        written.is_ok()
+    });
+    written?;
+    if !part.is_empty() {
+        put(parts, None, &part)?;
+    }
+    put(MARK, Some(length), &[]).map(|()| length)
+}
+
+/// Its reverse.
+///
+/// # Errors
+/// If it is not whole, or of somebody else.
+pub fn read_snapshot(owner: &Owner, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
+    join_snapshot(storage::recover(owner, bytes)?.entries, bytes.len())
+}
+
+/// The same for a file that is not needed any more: its bytes are never in memory three times.
+pub(crate) fn take_snapshot(owner: &Owner, file: Vec<u8>) -> Result<Vec<u8>, Refusal> {
+    let (entries, length) = (storage::recover(owner, &file)?.entries, file.len());
+    drop(file);
+    join_snapshot(entries, length)
+}
+
+/// `length` is that of the file.
+fn join_snapshot(mut entries: BTreeMap<u64, Entry>, length: usize) -> Result<Vec<u8>, Refusal> {
+    let mark = entries.remove(&MARK);
+    let mut snapshot = Vec::with_capacity(length);
+    for entry in entries.into_values() {
+        if let Entry::Over { bytes } = entry {
+            snapshot.extend_from_slice(&bytes);
+        }
+    }
+    match mark {
+        Some(Entry::State { round, .. }) if round == snapshot.len() as u64 => Ok(snapshot),
+        _ => Err(Refusal::Damaged { at: length, why: "the end of a snapshot is missing" }),
+    }
+}
+
+/// What journals say, the oldest first, that were written since the snapshot was taken.
+#[derive(Default)]
+pub(crate) struct Reading {
+    past: Past,
+    /// From where to where each knows what was decided.
+    known: Vec<Range<u64>>,
+    entries: BTreeMap<u64, Option<Said>>,
+}
+
+/// What a journal says of a slot.
+enum Said {
+    Decided(Batch),
+    Voted(Vote),
+}
+
+/// What one journal says.
+#[derive(Default)]
+struct Found {
+    mark: Option<(u64, Vec<u8>)>,
+    lives: Option<Incarnations>,
+    /// `None`: it makes no sense.
+    entries: BTreeMap<u64, Option<Said>>,
+}
+
+impl Found {
+    /// The next entry: what comes later counts.
+    fn put(&mut self, slot: u64, round: Option<u64>, bytes: &[u8]) {
+        match (slot, round) {
+            (MARK, Some(round)) => self.mark = Some((round, bytes.to_vec())),
+            (LIVES, None) => self.lives = Some(Incarnations::from_bytes(bytes).unwrap_or_default()),
+            (MARK | LIVES, _) => {}
+            (_, Some(round)) => _ = self.entries.insert(slot, read_vote(round, bytes).map(Said::Voted)),
+            (_, None) => _ = self.entries.insert(slot, Batch::from_bytes(bytes).ok().map(Said::Decided)),
+        }
+    }
+}
+
+impl Reading {
+    /// The next journal. It is not needed afterwards.
+    pub(crate) fn journal(&mut self, owner: &Owner, journal: &[u8]) -> Result<(), Refusal> {
+        // One that was made and never written holds zeros only: nothing was said that depends on it.
+        if journal.iter().take(storage::HEADER).all(|byte| *byte == 0) {
+            return Ok(());
+        }
+        let mut found = Found::default();
+        for (slot, entry) in storage::recover(owner, journal)?.entries {
+            match entry {
+                Entry::State { round, bytes } => found.put(slot, Some(round), &bytes),
+                Entry::Over { bytes } => found.put(slot, None, &bytes),
+            }
+        }
+        self.add(found);
+        Ok(())
+    }
+
+    /// The same for one in a file.
+    pub(crate) fn file(&mut self, owner: &Owner, path: &Path) -> io::Result<Result<(), Refusal>> {
+        let mut found = Found::default();
+        if visit_file(owner, path, &mut |slot, round, bytes| found.put(slot, round, bytes))? {
+            self.add(found);
+            return Ok(Ok(()));
+        }
+        drop(found);
+        Ok(self.journal(owner, &std::fs::read(path)?))
+    }
+
+    fn add(&mut self, Found { mark, lives, entries: mut found }: Found) {
+        let Reading { past, known, entries } = self;
+        if let Some((round, bytes)) = mark {
+            let word = |k: usize| bytes.get(8 * k..8 * k + 8).map_or(0, |word| u64::from_le_bytes(word.try_into().expect("eight bytes")));
+            past.reserved = word(0);
+            past.votes_from = Some(word(1)).filter(|from| *from != u64::MAX);
+            known.push(word(2)..round);
+        }
+        past.lives = lives.unwrap_or_else(|| std::mem::take(&mut past.lives));
+        entries.append(&mut found);
+    }
+
+    /// What slots from this one on have decided, as far as the journals until now say it of each.
+    pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
+        let mut decided = BTreeMap::new();
+        for slot in from.. {
+            let is_known = |said: &Option<Said>| match said {
+                Some(Said::Decided(_)) => true,
+                Some(Said::Voted(_)) => self.known.iter().any(|slots| slots.contains(&slot)),
+                None => false,
+            };
+            match self.entries.get(&slot).is_some_and(is_known).then(|| self.entries.remove(&slot)).flatten().flatten() {
+                Some(Said::Decided(batch) | Said::Voted(Vote { x: batch, .. })) => _ = decided.insert(slot, batch),
+                None => break,
+            }
+        }
+        decided
+    }
+
+    /// What all of them say.
+    pub(crate) fn end(self) -> Result<Past, Refusal> {
+        let Reading { mut past, known, entries } = self;
+        for (slot, said) in entries {
+            match said.ok_or(Refusal::Damaged { at: 0, why: "an entry is no vote and no decision" })? {
+                Said::Decided(batch) => _ = past.decided.insert(slot, batch),
+                Said::Voted(vote) if known.iter().any(|slots| slots.contains(&slot)) => _ = past.decided.insert(slot, vote.x),
+                Said::Voted(vote) => _ = past.votes.insert(slot, vote),
+            }
+        }
+        Ok(past)
+    }
+}
+
+impl Past {
+    /// What journals say, the oldest first, that were written since this snapshot was taken.
+    ///
+    /// # Errors
+    /// If one cannot be trusted.
+    pub fn read<'a>(owner: &Owner, snapshot: Option<Vec<u8>>, journals: impl IntoIterator<Item = &'a [u8]>) -> Result<Past, Refusal> {
+        let mut reading = Reading::default();
+        journals.into_iter().try_for_each(|journal| reading.journal(owner, journal))?;
+        Ok(Past { snapshot, ..reading.end()? })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::put_command;
+    use crate::{Members, machine::Plain};
+    use heardof_algorithms::SlotVoting;
+    use heardof_core::Pid;
+    use heardof_node::{App, Join};
+
+    #[test]
+    fn who_waits_in_an_epoch_does_not_go_on_in_the_next() {
+        let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
+        for (epoch, expected) in [(0, vec![(5, 2)]), (1, vec![])] {
+            let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
+            let mut journal = Journal::new(&owner, &replica, BTreeMap::new()).0;
+            let x = Batch::new(7, 1, None, 0, &[]);
+            replica.keep(5, 2, &SlotVoting { x, ts: Some(Phase::new(0)), vote: None, ready: false, decision: None });
+            assert!(journal.note(&mut replica));
+            let write = journal.write(&replica).expect("somebody waits");
+            // The replicas change while the disk works.
+            let mut replica = replica.in_epoch(&Members { epoch, list: vec![] });
+            assert_eq!(write.done(&mut replica), expected, "epoch {epoch}");
+        }
+    }
+
+    /// What slot `slot` decides.
+    fn batch(slot: u64) -> Batch {
+        let mut records = vec![];
+        put_command(&mut records, 0, 1 + slot as u32, b"a command");
+        Batch::new(1, slot, None, 0, &records)
+    }
+
+    fn learn(replica: &mut Replica<Plain>, slots: Range<u64>) {
+        slots.for_each(|slot| replica.learn(slot, batch(slot)));
+    }
+
+    /// A replica takes the state of another one, votes in later slots, which are decided, and dies before that state is on its disk. What it knows has a gap.
+    #[test]
+    fn what_was_decided_after_a_gap_is_remembered() {
+        let me = Pid::new(2);
+        let owner = Owner { cluster: 1, fingerprint: 2, process: me };
+        let (begins, ends) = (2000, 2010);
+        let mut other = Replica::new(Pid::new(0), 3, 5, Plain::default());
+        learn(&mut other, 0..begins);
+
+        let mut replica = Replica::new(me, 3, 7, Plain::default());
+        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        let mut journals = vec![first.bytes];
+        learn(&mut replica, 0..10);
+        assert!(journal.note(&mut replica));
+        journals[0].extend(journal.seal(&replica).bytes);
+        replica.restore(&other.snapshot()).expect("a snapshot");
+        assert!(!journal.note(&mut replica), "the journal cannot go on");
+        let (mut journal, first) = Journal::new(&owner, &replica, journal.into_votes());
+        journals.push(first.bytes);
+        for slot in begins..ends {
+            // In half of the slots it had no vote, or another one.
+            if slot % 2 == 0 {
+                replica.keep(slot, 2, &SlotVoting { x: batch(slot), ts: Some(Phase::new(0)), vote: None, ready: false, decision: None });
+            }
+            assert!(journal.note(&mut replica));
+            learn(&mut replica, slot..slot + 1);
+        }
+        assert!(journal.note(&mut replica));
+        journals[1].extend(journal.seal(&replica).bytes);
+
+        // It may die again when its disk has a snapshot of before the gap, and nothing older.
+        let mut snapshot = None;
+        for lives in 2..5 {
+            let past = Past::read(&owner, snapshot.take(), journals.iter().map(Vec::as_slice)).expect("it is whole");
+            let mut replica = Replica::recovered(me, 3, lives, Plain::default(), past).expect("its own state");
+            assert_eq!(replica.applied(), 10, "life {lives}");
+            assert_eq!(replica.reach(), Some(ends), "life {lives}: a read must not miss what this replica has voted for");
+            let (journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+            (snapshot, journals) = (Some(replica.snapshot()), vec![first.bytes]);
+            drop(journal);
+
+            // The others have forgotten the last slots, or never knew what they have decided.
+            learn(&mut replica, 10..begins - 1);
+            assert!(matches!(replica.join(begins), Join::Finished), "life {lives}: it votes again in a slot that is decided");
+            learn(&mut replica, begins - 1..begins);
+            assert_eq!(replica.applied(), ends, "life {lives}: what was decided is lost");
+        }
+    }
+}

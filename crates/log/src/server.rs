@@ -1,0 +1,356 @@
+//! A replica with its clients: the service that [`heardof_net::serve`] runs.
+//!
+//! ```text
+//!   client ──► [`Protocol`] ──► command ──► replica ──┬──► the log, if it leads
+//!   client ◄── [`Protocol`] ◄── answer ◄── state      └──► the leader's port, if not; the answer comes from the own state all the same
+//! ```
+//!
+//! Replicas are each other's clients: a connection whose first byte is 0 carries commands for the leader, and the log for a replica that is behind.
+//!
+//! Each part of a [`Server`] is a type in a module of its own:
+//!
+//! | module | what it does |
+//! |---|---|
+//! | `connections` | all connections, and how much each client may have under way |
+//! | `embedded` | commands of the program that the replica is part of |
+//! | `handle`, `waiting` | what a protocol may ask of the replica; clients that wait until there is something for them |
+//! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
+//! | `serving`, `streams` | serves replicas that are behind, with slots of the log or with the state |
+//! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
+//! | `startup` | asks whether an earlier incarnation of a replica without a disk may have voted |
+//! | `membership`, `versions` | which replicas there are, and which commands all of them know |
+//! | `events`, `shutdown` | what the operator learns; how the replica ends |
+
+mod catch_up;
+mod connections;
+mod embedded;
+mod events;
+mod handle;
+mod membership;
+mod messages;
+mod peers;
+mod protocol;
+mod serving;
+mod shutdown;
+mod startup;
+mod streams;
+mod versions;
+mod waiting;
+
+use catch_up::CatchUp;
+use connections::{Connection, Connections, WAITING, session_of};
+use embedded::Sessions;
+pub use embedded::{Embedded, Requests};
+use events::Events;
+use handle::{Calls, Handle, ServerState};
+pub use messages::is_equal;
+pub(crate) use messages::{frame, hello, kind};
+use peers::Peers;
+pub use protocol::{Figures, Protocol, ReplicaHandle};
+use serving::Outgoing;
+use shutdown::Shutdown;
+use startup::{ASK_PEERS_AGAIN, Startup};
+use versions::Versions;
+use waiting::Waiting;
+pub use waiting::{Wait, Wake};
+
+use crate::Setup;
+use crate::batch::{Batch, MAX_COMMAND};
+use crate::disk::Disk;
+use crate::events::Event;
+use crate::machine::StateMachine;
+use crate::members::Members;
+use crate::replica::{Replica, VOTES, WINDOW};
+use heardof_algorithms::SlotVoting;
+use heardof_core::Pid;
+use heardof_core::value::digest_bytes;
+use heardof_net::clients::MOST_UNUSED;
+use heardof_net::{ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, ServeOptions, Served, Service, serve};
+use heardof_node::storage::Owner;
+use heardof_node::{Alarm, App, InstanceId, Join, Node};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::Duration;
+
+/// What a server is made of, and what it returns when it ends.
+pub type Parts<S, F> = (Replica<S>, Option<Disk>, F);
+
+/// Opens the replica that is in this folder, or a new one. Its disk still has to [begin](Disk::begin).
+pub(crate) fn open<S: StateMachine>(
+    me: Pid,
+    n: usize,
+    incarnation: u64,
+    (own, storage): (SocketAddr, Option<&Path>),
+    machine: S,
+) -> Result<(Option<Disk>, Replica<S>), NetError> {
+    let Some(folder) = storage else {
+        // A single replica has no other one to ask.
+        let mut replica = if n == 1 { Replica::new(me, 1, incarnation, machine) } else { Replica::restarted(me, n, incarnation, machine) };
+        replica.hold(n > 1);
+        return Ok((None, replica));
+    };
+    // Its address stays the same: its place changes with the others.
+    let owner = Owner { cluster: digest_bytes(own.to_string().as_bytes()), fingerprint: crate::fingerprint(), process: Pid::new(0) };
+    let mut replica = Replica::new(me, n, incarnation, machine);
+    let (disk, past) = Disk::open_with(folder, owner, &mut replica)?;
+    let mut replica = replica.with_past(past).expect("it has the state already");
+    replica.hold(n > 1);
+    Ok((Some(disk), replica))
+}
+
+/// A replica with its clients.
+pub struct Server<S, F: Protocol> {
+    replica: Replica<S>,
+    disk: Option<Disk>,
+    protocol: F,
+    me: Pid,
+    /// The replicas of this epoch.
+    members: Members,
+    connections: Connections<F::Connection>,
+    waiting: Waiting,
+    peers: Peers,
+    versions: Versions,
+    outgoing: Outgoing,
+    catch_up: CatchUp,
+    /// Those of the program around this replica.
+    embedded: Option<Sessions>,
+    startup: Startup,
+    shutdown: Shutdown,
+    events: Events,
+    /// When the replica reads the clock on the wall again.
+    clock_at: u64,
+    /// How long a silent leader is waited for.
+    patience: Duration,
+    /// When the last turn was, in nanoseconds.
+    now: u64,
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Runs process `me` of the cluster until [`Setup::ends`] returns true, or the replicas change. Clients connect at the addresses in `members`. The replica, its disk
+    /// and the protocol are returned as they are then.
+    ///
+    /// # Errors
+    /// Those of [`heardof_net::serve`].
+    pub fn run(
+        cluster: &Cluster,
+        me: Pid,
+        (members, setup): (&Members, &Setup),
+        (replica, disk, protocol): Parts<S, F>,
+    ) -> Result<(Served, Parts<S, F>), NetError> {
+        let options = ServeOptions {
+            clients: Some(members.list[me.index()].door),
+            linger: SHORTEST_SLEEP,
+            votes: if disk.is_some() { VOTES } else { 0 },
+            // Replicas that come from the last epoch are connected soon; one that has joined may take longer.
+            gather: if members.epoch == 0 { Duration::from_secs(1) } else { cluster.round_timeout },
+            max_instances: 4 * WINDOW as usize,
+            max_finished: 4 * WINDOW as usize,
+            ..ServeOptions::new(crate::fingerprint())
+        };
+        let (startup, n) = (Startup::new(me.index() as u16, replica.incarnation(), cluster.n()), cluster.n());
+        let mut server = Server {
+            replica,
+            disk,
+            protocol,
+            me,
+            members: members.clone(),
+            connections: Connections::default(),
+            waiting: Waiting::default(),
+            peers: Peers::new(members, &setup.secret, setup.certificates.is_some()),
+            versions: Versions::default(),
+            outgoing: Outgoing::default(),
+            catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
+            embedded: None,
+            startup,
+            shutdown: Shutdown::new(setup.ends),
+            events: Events::new(setup.tell),
+            clock_at: 0,
+            // Half a time-out of silence, and one for the phase of the silent leader.
+            patience: cluster.round_timeout / 2,
+            now: 0,
+        };
+        let served = serve(cluster, me, &options, &mut server)?;
+        Ok((served, (server.replica, server.disk, server.protocol)))
+    }
+
+    /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is to be closed.
+    fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
+        let Server { replica, protocol, connections, peers, me, disk, shutdown, now, waiting, versions, .. } = self;
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections);
+        let Connections { all, by_session, held, is_full, out, .. } = connections;
+        let connection = all.entry(client).or_insert(Connection::New);
+        if let Connection::New | Connection::Certified = connection {
+            *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
+            by_session.put(client);
+            if let Connection::Caller { .. } = connection {
+                return self.replica_says(client, false, &bytes[1..]).map(|used| used + 1);
+            }
+        }
+        let (connection, flow) = match connection {
+            Connection::Client(connection, flow) => (connection, flow),
+            Connection::Called => return self.replica_says(client, true, bytes),
+            Connection::New | Connection::Certified | Connection::Caller { .. } => return self.replica_says(client, false, bytes),
+        };
+        if shutdown.is_draining() {
+            return Some(0);
+        }
+        let mut handle = Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        let used = protocol.hear(connection, bytes, &mut handle);
+        let (open, room, is_busy) = (handle.flow.open, handle.room(), handle.replica.waiting() > WAITING);
+        let Calls { said, refused, woken } = handle.calls;
+        let waits = protocol.waits(connection).is_some();
+        if used.is_some_and(|used| used > 0) {
+            flow.served_at = *now;
+        }
+        // More of a request than that is not read, so it would never be complete.
+        let is_endless = used == Some(0) && bytes.len() > MOST_UNUSED && room > 0 && open == 0;
+        let used = used.filter(|_| !refused && (!is_endless || waits));
+        *is_full |= is_busy;
+        if room == 0 && !std::mem::replace(&mut flow.is_held, true) {
+            held.push(client);
+        }
+        if waits {
+            waiting.turned.push(client);
+        }
+        if !said.is_empty() {
+            out.push((client, said));
+        }
+        woken.into_iter().for_each(|(client, why)| self.wake(client, why));
+        used
+    }
+}
+
+impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
+    fn join(&mut self, instance: InstanceId) -> Join<SlotVoting<Batch>> {
+        self.replica.join(instance)
+    }
+    fn decided(&mut self, instance: InstanceId, outputs: &SlotVoting<Batch>, told_by: Option<Pid>) {
+        self.replica.decided(instance, outputs, told_by);
+    }
+    fn keep(&mut self, instance: InstanceId, round: u64, state: &SlotVoting<Batch>) {
+        self.replica.keep(instance, round, state);
+    }
+}
+
+impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
+    fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
+        // In milliseconds, so more often is of no use.
+        if now >= self.clock_at {
+            self.clock_at = now + 1_000_000;
+            self.replica.set_clock(heardof_net::unix_time());
+        }
+        let patience = self.patience.as_nanos() as u64;
+        self.submit_embedded();
+        self.replica.turn(node, now, patience);
+        self.now = now;
+        if self.wake_waiting() {
+            self.replica.turn(node, now, patience);
+        }
+        self.look_whether_behind();
+        if self.replica.has_left_epoch() {
+            // The others are to learn of the change at once.
+            node.hurry();
+        }
+        self.report_changes();
+        !self.may_go() && !self.has_ended()
+    }
+
+    fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
+        let has_snapshot = self.has_snapshot();
+        let Some(disk) = &mut self.disk else { return Ok(false) };
+        disk.postpone(has_snapshot);
+        let durable = disk.sync(&mut self.replica, now)?;
+        for (slot, round) in &durable {
+            node.handle_durable(now, *slot, *round, &mut self.replica);
+        }
+        Ok(!durable.is_empty())
+    }
+
+    fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
+        self.events.emit(&Event::warn("alarm").with("slot", slot).with("why", alarm));
+    }
+
+    fn refused(&mut self, refused: &Refused) {
+        self.events.emit(&Event::warn("refused").with("why", refused));
+    }
+
+    fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
+        match what {
+            FromClient::Bytes(bytes) => self.client_says(client, bytes),
+            FromClient::Vouched => {
+                self.connections.all.entry(client).or_insert(Connection::Certified);
+                None
+            }
+            FromClient::Gone => {
+                self.connections.all.remove(&client);
+                self.outgoing.streams.is_gone(client);
+                self.waiting.remove(client);
+                self.replica.forget_reads(session_of(client));
+                if let Some(to) = self.peers.at(client) {
+                    self.peers.list[to].link = None;
+                    self.link_is_gone(to);
+                }
+                None
+            }
+        }
+    }
+
+    fn answer(&mut self, clients: &mut Clients) {
+        self.begin_embedded(clients);
+        let Server { replica, protocol, connections, waiting, embedded, .. } = self;
+        replica.answers(|answered, bytes| {
+            let client = connections.by_session.get(answered[0].session);
+            if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
+                return;
+            }
+            let Some(Connection::Client(connection, flow)) = connections.all.get_mut(&client) else { return };
+            let first = flow.first;
+            clients.write(client, |out| {
+                // The next client in the same place does not get them.
+                for answered in answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31) {
+                    flow.answer(answered.to - answered.from);
+                    protocol.answer(connection, &bytes[answered.from..answered.to], out);
+                }
+            });
+            if flow.waits || protocol.waits(connection).is_some() {
+                waiting.turned.push(client);
+            }
+        });
+        self.update_waiting(clients);
+        self.ask_for_versions(clients);
+        self.listen_again(clients);
+        self.connections.flush(clients);
+        self.forward(clients);
+        self.ask_for_reads(clients);
+        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) {
+            self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
+            if self.replica.has_left_epoch() { self.ask_who_has_moved(clients) } else { self.ask_peers(clients) }
+        }
+        self.send_question(clients);
+        self.send_parts(clients);
+        self.fetch_more(clients);
+    }
+
+    fn patience(&self) -> Duration {
+        if self.outgoing.streams.more || self.embedded.as_ref().is_some_and(Sessions::have_more) {
+            return Duration::ZERO;
+        }
+        if self.outgoing.is_being_written() || self.catch_up.waits() {
+            return SHORTEST_SLEEP;
+        }
+        let patience = if self.replica.open() > 0 { self.patience / 2 } else { Duration::MAX };
+        patience.min(self.waiting.patience(self.now))
+    }
+}
+
+const _: () = assert!(MAX_COMMAND < crate::replica::MOST);
+
+/// What a protocol of clients was called.
+#[deprecated(note = "renamed to `Protocol`")]
+#[doc(hidden)]
+pub use Protocol as Front;
+
+/// What the handle of a replica was called.
+#[deprecated(note = "renamed to `ReplicaHandle`")]
+#[doc(hidden)]
+pub use ReplicaHandle as Desk;

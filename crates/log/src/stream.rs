@@ -1,0 +1,372 @@
+//! The state on its way from one replica to another while it is still being written there, and already read here.
+//!
+//! ```text
+//!   source    state ──► a thread writes parts ──► connection       as far as they were asked for, and a little ahead
+//!   receiver  connection ──► a thread reads parts ──► state        it replaces the own one when all of it has come, with the right digest
+//! ```
+//!
+//! So no replica holds the written state as a whole, and it is written, sent and read at the same time. The bytes are those of [`Replica::snapshot`]. The state at the source is
+//! frozen: when a connection has ended, it is written again, and sent from where the receiver was.
+
+use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
+use crate::replica::Replica;
+use crate::server::{frame, kind};
+use crate::snapshot::PART;
+use heardof_core::value::digest_bytes;
+use heardof_net::ClientId;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::thread::JoinHandle;
+
+/// About how many bytes of parts go from one thread to another at once.
+const PIECE: usize = 512 << 10;
+/// How many pieces are written ahead.
+const AHEAD: usize = 8;
+/// How many bytes may be on their way, from the connection to the thread that reads them.
+const UNDER_WAY: u64 = 16 << 20;
+/// A connection with so many bytes to be sent gets no more for now.
+const ENOUGH: usize = 1 << 20;
+
+/// The digest of parts, with one more. Four words at a time do not wait for each other: every byte that a replica sends or takes goes through this.
+fn with_part(digest: u64, part: &[u8]) -> u64 {
+    let mut lanes = [digest, 1, 2, 3];
+    let (blocks, rest) = part.as_chunks::<32>();
+    for block in blocks {
+        let (words, _) = block.as_chunks::<8>();
+        for (lane, word) in lanes.iter_mut().zip(words) {
+            let word = u64::from_le_bytes(*word);
+            let product = u128::from(*lane ^ word) * 0x9e37_79b9_7f4a_7c15_u128;
+            *lane = (product >> 64) as u64 ^ product as u64 ^ word.rotate_left(32);
+        }
+    }
+    lanes
+        .into_iter()
+        .chain([digest_bytes(rest)])
+        .fold(part.len() as u64, |digest, lane| digest_bytes([digest, lane].map(u64::to_le_bytes).as_flattened()))
+}
+
+/// Room for a piece: that of an earlier one, so that the system has no new memory to clear.
+fn room(spare: &Receiver<Vec<u8>>) -> Vec<u8> {
+    spare.try_recv().map_or_else(
+        |_| Vec::with_capacity(PIECE + 2 * PART as usize),
+        |mut piece| {
+            piece.clear();
+            piece
+        },
+    )
+}
+
+/// A frozen state that replicas may ask for.
+#[derive(Clone)]
+pub(crate) struct StateSource {
+    /// The first slot that is not applied in it.
+    pub slot: u64,
+    /// No other frozen state has the same.
+    pub id: u64,
+    /// How many bytes come before the state of the machine.
+    head: u64,
+    state: SnapshotWriter,
+}
+
+impl StateSource {
+    pub(crate) fn new<S: StateMachine>(replica: &Replica<S>, id: u64) -> StateSource {
+        StateSource { slot: replica.applied(), id, head: replica.head().len() as u64, state: replica.writer() }
+    }
+
+    /// What a replica is told that asks for the log and needs this state.
+    pub(crate) fn offer(&self) -> Vec<u8> {
+        let mut out = vec![];
+        frame(&mut out, kind::STREAM, &[&self.slot.to_le_bytes(), &self.id.to_le_bytes(), &self.head.to_le_bytes()]);
+        out
+    }
+
+    /// Writes the messages with all parts from a place on. With each piece comes the place after it.
+    fn write(&self, from: u64, pieces: &SyncSender<(u64, Vec<u8>)>, spare: &Receiver<Vec<u8>>) {
+        let (mut place, mut digest, mut rest, mut out) = (0, 0, vec![], room(spare));
+        let mut put = |part: &[u8], out: &mut Vec<u8>| {
+            digest = with_part(digest, part);
+            if place >= from {
+                frame(out, kind::PART, &[&self.id.to_le_bytes(), &u64::to_le_bytes(place), part]);
+            }
+            place += part.len() as u64;
+            // An error: nobody needs it any more.
+            out.len() < PIECE || pieces.send((place, std::mem::replace(out, room(spare)))).is_ok()
+        };
+        let mut take = |mut bytes: &[u8]| {
+            if !rest.is_empty() {
+                let (first, more) = bytes.split_at(bytes.len().min(PART as usize - rest.len()));
+                rest.extend_from_slice(first);
+                bytes = more;
+                if rest.len() == PART as usize {
+                    if !put(&rest, &mut out) {
+                        return false;
+                    }
+                    rest.clear();
+                }
+            }
+            let (parts, last) = bytes.as_chunks::<{ PART as usize }>();
+            rest.extend_from_slice(last);
+            parts.iter().all(|part| put(part, &mut out))
+        };
+        if (self.state)(&mut take) && (rest.is_empty() || put(&rest, &mut out)) {
+            frame(&mut out, kind::END, &[&self.id.to_le_bytes(), &place.to_le_bytes(), &digest.to_le_bytes()]);
+            // As above.
+            let _ = pieces.send((u64::MAX, out));
+        }
+    }
+}
+
+/// A frozen state on its way to a replica.
+pub(crate) struct StateSender {
+    /// Which state.
+    pub id: u64,
+    /// Who has asked for it.
+    pub to: ClientId,
+    /// What it has asked for ends here, and what it was sent.
+    asked: u64,
+    sent: u64,
+    pieces: Receiver<(u64, Vec<u8>)>,
+    /// Pieces that were sent, to be used again.
+    spare: Sender<Vec<u8>>,
+}
+
+impl StateSender {
+    pub(crate) fn new(source: &StateSource, to: ClientId, range: &Range<u64>) -> StateSender {
+        let (sender, pieces) = sync_channel(AHEAD);
+        let (spare, spares) = channel();
+        let (source, id, from) = (source.clone(), source.id, range.start);
+        std::thread::spawn(move || source.write(from, &sender, &spares));
+        StateSender { id, to, asked: range.end, sent: from, pieces, spare }
+    }
+
+    /// The receiver asks for more. False: not for what follows.
+    pub(crate) fn goes_on(&mut self, range: &Range<u64>) -> bool {
+        let goes_on = range.start == self.asked;
+        self.asked = if goes_on { range.end } else { self.asked };
+        goes_on
+    }
+
+    /// Appends what is written and was asked for. Whether that was anything.
+    pub(crate) fn put(&mut self, out: &mut Vec<u8>) -> bool {
+        let before = out.len();
+        while self.waits()
+            && out.len() < ENOUGH
+            && let Ok((place, piece)) = self.pieces.try_recv()
+        {
+            out.extend_from_slice(&piece);
+            self.sent = place;
+            // Once everything is written nobody needs it.
+            let _ = self.spare.send(piece);
+        }
+        out.len() > before
+    }
+
+    pub(crate) fn has_sent_all(&self) -> bool {
+        self.sent == u64::MAX
+    }
+
+    /// Says that the next part is being written, which may take long: an empty one.
+    pub(crate) fn is_there(&self, out: &mut Vec<u8>) {
+        frame(out, kind::PART, &[&self.id.to_le_bytes(), &self.sent.to_le_bytes()]);
+    }
+
+    /// Whether something was asked for and not sent.
+    pub(crate) fn waits(&self) -> bool {
+        self.sent < self.asked
+    }
+}
+
+/// What the thread that reads a state leaves: what came before the state of the machine, that state, and the digest of all parts.
+type Read = (Vec<u8>, Box<dyn SnapshotReader>, u64);
+
+/// A state on its way from another replica.
+pub(crate) struct StateReceiver {
+    /// As in its [source](StateSource).
+    pub slot: u64,
+    pub id: u64,
+    /// How many bytes have come, how many of them are read, and where it ends what was asked for.
+    came: u64,
+    read: Arc<AtomicU64>,
+    asked: u64,
+    piece: Vec<u8>,
+    /// To the thread; `None`: nothing more comes.
+    pieces: Option<Sender<Vec<u8>>>,
+    /// Pieces that are read, to be used again.
+    spare: Receiver<Vec<u8>>,
+    /// `None` in the end: it cannot be read.
+    reads: JoinHandle<Option<Read>>,
+    /// What the digest is to be.
+    digest: u64,
+}
+
+impl StateReceiver {
+    /// `head`: how many bytes come before the state of the machine.
+    pub(crate) fn new(slot: u64, id: u64, head: u64, mut reader: Box<dyn SnapshotReader>) -> StateReceiver {
+        let (pieces, come) = channel::<Vec<u8>>();
+        let (spares, spare) = channel();
+        let read = Arc::new(AtomicU64::new(0));
+        let count = read.clone();
+        let reads = std::thread::spawn(move || {
+            let (mut before, mut digest) = (vec![], 0);
+            for piece in come {
+                digest = piece.chunks(PART as usize).fold(digest, with_part);
+                let (first, more) = piece.split_at((head - before.len() as u64).min(piece.len() as u64) as usize);
+                before.extend_from_slice(first);
+                if !reader.put(more) {
+                    return None;
+                }
+                count.fetch_add(piece.len() as u64, Ordering::Relaxed);
+                // An error: nothing more comes.
+                let _ = spares.send(piece);
+            }
+            Some((before, reader, digest))
+        });
+        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], pieces: Some(pieces), spare, reads, digest: 0 }
+    }
+
+    /// The next range to ask for, if there is room for it.
+    pub(crate) fn wants(&mut self) -> Option<Range<u64>> {
+        let to = self.read.load(Ordering::Relaxed) + UNDER_WAY;
+        let is_wanted = !self.has_all() && to >= self.asked + UNDER_WAY / 4;
+        is_wanted.then(|| std::mem::replace(&mut self.asked, to)..to)
+    }
+
+    /// What was asked for and has not come is lost, and to be asked for again.
+    pub(crate) fn ask_again(&mut self) {
+        self.asked = self.came;
+    }
+
+    /// A part has come. Whether it was the next one.
+    pub(crate) fn put(&mut self, id: u64, place: u64, part: &[u8]) -> bool {
+        let is_next = (id, place) == (self.id, self.came) && !self.has_all();
+        if is_next {
+            self.came += part.len() as u64;
+            self.piece.extend_from_slice(part);
+            if self.piece.len() >= PIECE {
+                self.pass_on();
+            }
+        }
+        is_next
+    }
+
+    fn pass_on(&mut self) {
+        let piece = std::mem::replace(&mut self.piece, room(&self.spare));
+        // A thread that has ended says in the end that it could not read something.
+        self.pieces.as_ref().map(|pieces| pieces.send(piece));
+    }
+
+    /// So many bytes were all, with this digest.
+    pub(crate) fn ends(&mut self, id: u64, length: u64, digest: u64) {
+        if (id, length) == (self.id, self.came) && !self.has_all() {
+            self.pass_on();
+            (self.pieces, self.digest) = (None, digest);
+        }
+    }
+
+    /// Whether nothing more comes.
+    pub(crate) fn has_all(&self) -> bool {
+        self.pieces.is_none()
+    }
+
+    /// Whether something was asked for and has not come.
+    pub(crate) fn waits(&self) -> bool {
+        self.came < self.asked && !self.has_all()
+    }
+
+    /// Whether everything is read, or something could not be.
+    pub(crate) fn is_over(&self) -> bool {
+        self.reads.is_finished()
+    }
+
+    /// What came before the state of the machine, and that state, if they are what was sent.
+    pub(crate) fn into_state(self) -> Option<(Vec<u8>, Box<dyn SnapshotReader>)> {
+        drop(self.pieces);
+        let (head, reader, digest) = self.reads.join().ok()??;
+        (digest == self.digest).then_some((head, reader))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::{Batch, put_command};
+    use crate::machine::Plain;
+    use heardof_core::Pid;
+
+    /// A replica that has applied so many slots, with a command each.
+    fn replica<S: StateMachine + Default>(slots: u64, command: impl Fn(u64) -> Vec<u8>) -> Replica<S> {
+        let mut replica = Replica::new(Pid::new(0), 3, 1, S::default());
+        for slot in 0..slots {
+            let mut records = vec![];
+            put_command(&mut records, slot as u32 % 50, 1 + slot as u32 / 50, &command(slot));
+            replica.learn(slot, Batch::new(7, slot, None, 1000, &records));
+        }
+        replica
+    }
+
+    /// What comes of the state of a replica at another one, if the connection ends after each so many messages, and one byte of that part is changed.
+    fn arrives<S: StateMachine + Default>(replica: &Replica<S>, breaks: usize, changed: Option<usize>) -> Option<Replica<S>> {
+        let source = StateSource::new(replica, 17);
+        let offer = source.offer();
+        let word = |bytes: &[u8], k: usize| u64::from_le_bytes(bytes[8 * k..8 * k + 8].try_into().expect("eight bytes"));
+        assert_eq!((word(&offer[5..], 0), word(&offer[5..], 1)), (replica.applied(), 17));
+        let mut receiver = StateReceiver::new(source.slot, 17, word(&offer[5..], 2), S::default().snapshot_reader());
+        let (mut count, mut sender) = (0, None);
+        while !receiver.has_all() {
+            if let Some(range) = receiver.wants() {
+                let goes_on = sender.as_mut().is_some_and(|sender: &mut StateSender| sender.goes_on(&range));
+                sender = if goes_on { sender } else { Some(StateSender::new(&source, 5, &range)) };
+            }
+            let mut out = vec![];
+            sender.as_mut().expect("it was asked").put(&mut out);
+            let mut rest = &mut out[..];
+            while let Some((length, more)) = rest.split_first_chunk_mut::<4>() {
+                let (message, more) = more.split_at_mut(u32::from_le_bytes(*length) as usize);
+                (rest, count) = (more, count + 1);
+                let (id, place) = (word(&message[1..], 0), word(&message[1..], 1));
+                if message[0] == kind::END {
+                    receiver.ends(id, place, word(&message[1..], 2));
+                    continue;
+                }
+                if changed == Some(count) {
+                    message[message.len() / 2] ^= 1;
+                }
+                assert!(!receiver.put(id + 1, place, &message[17..]), "a part of another state");
+                assert!(receiver.put(id, place, &message[17..]), "the next part");
+                assert!(!receiver.put(id, place, &message[17..]), "it has come before");
+                assert!(receiver.put(id, place + message.len() as u64 - 17, &[]), "the source is there");
+                if count % breaks == 0 {
+                    // The rest is lost.
+                    sender = None;
+                    receiver.ask_again();
+                    break;
+                }
+            }
+        }
+        let (head, reader) = receiver.into_state()?;
+        let mut other = Replica::new(Pid::new(1), 3, 2, S::default());
+        other.adopt(&head, reader).map(|_| other)
+    }
+
+    #[test]
+    fn a_state_arrives_whole_while_it_is_written() {
+        let plain: Replica<Plain> = replica(300, |slot| vec![slot as u8; 20_000]);
+        for breaks in [usize::MAX, 100, 7] {
+            let arrived = arrives(&plain, breaks, None).expect("a state");
+            assert!(arrived.machine() == plain.machine() && arrived.applied() == 300, "the connection ends after {breaks} parts");
+            assert!(arrived.snapshot() == plain.snapshot(), "with the sessions");
+        }
+        let empty = arrives(&replica::<Plain>(1, |_| vec![]), 1, None).expect("a state");
+        assert_eq!((empty.applied(), empty.machine().0.len()), (1, 0));
+    }
+
+    #[test]
+    fn a_state_with_a_changed_byte_is_refused() {
+        let plain: Replica<Plain> = replica(300, |slot| vec![slot as u8; 20_000]);
+        for changed in [1, 2, 50, 97] {
+            assert!(arrives(&plain, usize::MAX, Some(changed)).is_none(), "part {changed}");
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! A replicated key-value store for Redis clients: a state machine ([`Store`]) and a protocol ([`Resp`]) on [`heardof_log`].
+
+mod config;
+mod lines;
+mod program;
+pub mod resp;
+pub mod store;
+
+pub use program::main;
+pub use resp::Resp;
+pub use store::Store;

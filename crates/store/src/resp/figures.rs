@@ -1,0 +1,50 @@
+//! What is told of a replica: in `INFO`, and to Prometheus.
+
+use heardof_log::server::{Figures, ReplicaHandle};
+
+/// What clients look at to know which commands there are.
+pub(super) const VERSION: &str = "7.0.0";
+
+/// Figures, by name.
+fn figures(of: &Figures) -> [(&'static str, u64, &'static str); 8] {
+    [
+        ("slots_applied_total", of.applied, "Slots of the log that are applied."),
+        ("replicas", of.replicas as u64, "Replicas, as this one knows."),
+        ("changes_total", of.epoch, "How often the replicas have changed."),
+        ("leads", of.leads.into(), "1 if this replica leads."),
+        ("takes_part", of.takes_part.into(), "1 if this replica votes."),
+        ("connections", of.connections as u64, "Connections of clients and replicas."),
+        ("commands_open", of.open, "Commands of this replica's clients that are under way."),
+        ("disk_full_total", of.full_disk, "How often there was no room on the disk."),
+    ]
+}
+
+/// `INFO`. Every replica takes writes, so each is a master.
+pub(super) fn info(replica: &dyn ReplicaHandle) -> String {
+    let figures = replica.figures();
+    let mut text = format!("# Server\r\nredis_version:{VERSION}\r\nredis_mode:standalone\r\nserver_name:heardof\r\n");
+    text += &format!("# Clients\r\nconnected_clients:{}\r\nblocked_clients:{}\r\n", figures.connections, replica.waiting());
+    text += &replica.memory().map(|bytes| format!("# Memory\r\nused_memory:{bytes}\r\n")).unwrap_or_default();
+    text += "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n# Heardof\r\n";
+    self::figures(&figures).iter().for_each(|(name, value, _)| text += &format!("{name}:{value}\r\n"));
+    text
+}
+
+/// An answer in HTTP: figures as Prometheus reads them, and whether the replica is of use.
+pub(super) fn page(path: &[u8], of: &Figures) -> String {
+    let (status, text) = match path {
+        b"/metrics" => {
+            let kind = |name: &str| if name.ends_with("_total") { "counter" } else { "gauge" };
+            let lines = figures(of).map(|(name, value, help)| {
+                format!("# HELP heardof_{name} {help}\n# TYPE heardof_{name} {}\nheardof_{name} {value}\n", kind(name))
+            });
+            ("200 OK", lines.concat())
+        }
+        b"/health" => ("200 OK", "it runs\n".into()),
+        b"/ready" if of.takes_part => ("200 OK", "it takes part\n".into()),
+        b"/ready" => ("503 Service Unavailable", "it learns where the others are\n".into()),
+        _ => ("404 Not Found", "expected /metrics, /health or /ready\n".into()),
+    };
+    let head = format!("HTTP/1.1 {status}\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: {}\r\n", text.len());
+    head + "Connection: close\r\n\r\n" + &text
+}

@@ -1,0 +1,406 @@
+//! A key-value store that speaks as Redis does: strings, counters, bits, hashes, lists, sets, sorted sets, and locks.
+//!
+//! Its state depends on its commands alone, and on the clock of the log, by which keys expire. Random numbers come with the command that needs them.
+
+mod bits;
+mod combine;
+pub(crate) mod commands;
+mod common;
+mod dump;
+mod hashes;
+mod keys;
+mod lists;
+mod locks;
+mod numbers;
+pub(crate) mod parts;
+mod pattern;
+mod ranges;
+mod ranked;
+mod reply;
+mod scan;
+mod server;
+mod sets;
+mod snapshot;
+mod sorted;
+mod sorting;
+mod strings;
+mod table;
+mod watched;
+
+use crate::resp::{AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, parse};
+use commands::{Group, Kind, find, refusal};
+use heardof_log::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
+use locks::Locks;
+use numbers::{integer, is};
+use parts::Parts;
+use reply::Reply;
+use sorted::Sorted;
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+use table::Table;
+use watched::Watched;
+
+type Bytes = Vec<u8>;
+
+/// What a key holds.
+#[derive(Clone, PartialEq, Debug)]
+enum Held {
+    Text(Bytes),
+    Hash(Table<Bytes>),
+    List(VecDeque<Bytes>),
+    Set(Table<()>),
+    Sorted(Sorted),
+}
+
+/// The store.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Store {
+    /// A copy costs nothing, and what changes afterwards is copied then.
+    keys: Table<Arc<Held>>,
+    /// When keys expire, and the same in the order of time.
+    until: Table<u64>,
+    next: BTreeSet<(u64, Bytes)>,
+    locks: Locks,
+    watched: Watched,
+    parts: Parts,
+    version: Version,
+    /// What the clock of the log shows.
+    now: u64,
+    /// Keys that hold a list or a sorted set since clients were last looked for who wait for one, if any do. No part of the replicated state.
+    appeared: Appeared,
+}
+
+/// By which commands the log goes: 0 if there were none, 1 if it has only those of commit 4b19c3d. Nothing in a snapshot tells these two from each other.
+#[derive(Clone, Copy, Debug, Default)]
+struct Version(u32);
+
+/// The version of the commands that are [marked](NEW).
+const MARKED: Version = Version(2);
+
+impl PartialEq for Version {
+    fn eq(&self, other: &Version) -> bool {
+        (self.0 == MARKED.0) == (other.0 == MARKED.0)
+    }
+}
+
+/// Keys at which something to take has appeared. All are equal: they say nothing of the state.
+#[derive(Clone, Debug, Default)]
+struct Appeared(Option<Vec<Bytes>>);
+
+impl PartialEq for Appeared {
+    fn eq(&self, _: &Appeared) -> bool {
+        true
+    }
+}
+
+/// An answer, or what is wrong; `@` in it stands for the name of the command.
+type Answer = Result<(), &'static str>;
+
+const WRONG_TYPE: &str = "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
+const NOT_A_NUMBER: &str = "-ERR value is not an integer or out of range\r\n";
+const NOT_DECIMAL: &str = "-ERR value is not a valid float\r\n";
+const SYNTAX: &str = "-ERR syntax error\r\n";
+const WORDS: &str = "-ERR wrong number of arguments for '@' command\r\n";
+const NO_TIME: &str = "-ERR invalid expire time in '@' command\r\n";
+const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n";
+
+/// How long a text may become: a snapshot with a longer one could not be read.
+const LONGEST: usize = 512 << 20;
+
+/// The collection of a key, new if there is none; an error if it holds something else. Whoever changes it says so by [`changed`](Store::changed).
+macro_rules! held {
+    ($store:expr, $key:expr, $kind:ident) => {{
+        if !$store.keys.contains($key) {
+            $store.insert($key, crate::store::Held::$kind(Default::default()));
+        }
+        match $store.keys.get_mut($key).map(std::sync::Arc::make_mut) {
+            Some(crate::store::Held::$kind(held)) => held,
+            _ => return Err(crate::store::WRONG_TYPE),
+        }
+    }};
+}
+
+/// The same, if there is one.
+macro_rules! look {
+    ($store:expr, $key:expr, $kind:ident) => {
+        match $store.keys.get($key).map(|held| &**held) {
+            None => None,
+            Some(crate::store::Held::$kind(held)) => Some(held),
+            Some(_) => return Err(crate::store::WRONG_TYPE),
+        }
+    };
+}
+
+use {held, look};
+
+impl Store {
+    /// Executes one request.
+    fn request(&mut self, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+        // What is asked most often is not looked for.
+        match words {
+            [name, key] if is(name, "GET") => {
+                out.maybe(look!(self, *key, Text));
+                return Ok(());
+            }
+            [name, key, value] if is(name, "SET") => {
+                self.lasts(key);
+                self.put(key, value);
+                out.ok();
+                return Ok(());
+            }
+            [name, key] if is(name, "INCR") => return self.add(key, 1, out),
+            _ => {}
+        }
+        let Some((name, arguments)) = words.split_first() else { return Err(SYNTAX) };
+        let Some(command) = find(name).filter(|command| command.takes(words.len())) else {
+            out.line(&refusal(words).unwrap_or_default());
+            return Ok(());
+        };
+        let name = command.name;
+        if !out.new && matches!(command.kind, Kind::New | Kind::Waits) {
+            out.line("-ERR unknown command");
+            return Ok(());
+        }
+        match command.group {
+            Group::Strings => self.of_strings(name, arguments, out),
+            Group::Bits => self.of_bits(name, arguments, out),
+            Group::Keys => self.of_keys(name, arguments, out),
+            Group::Hashes => self.of_hashes(name, arguments, out),
+            Group::Lists => self.of_lists(name, arguments, out),
+            Group::Sets => self.of_sets(name, arguments, out),
+            Group::Sorted => self.of_sorted(name, arguments, out),
+            Group::Locks => self.locks.request(self.now, name, arguments, out),
+            Group::Server | Group::Connection => server::request(self, name, arguments, out),
+        }
+    }
+
+    /// The replicated state of now. A copy costs nothing.
+    fn frozen(&self) -> Store {
+        Store {
+            keys: self.keys.clone(),
+            until: self.until.clone(),
+            locks: self.locks.clone(),
+            watched: self.watched.clone(),
+            parts: self.parts.clone(),
+            version: self.version,
+            ..Store::default()
+        }
+    }
+
+    /// Puts a text at a key, whatever was there.
+    #[inline]
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.changed(key);
+        match self.keys.get_mut(key) {
+            None => _ = self.keys.insert(key, Held::Text(value.to_vec()).into()),
+            Some(held) => match Arc::get_mut(held) {
+                Some(Held::Text(held)) => {
+                    held.clear();
+                    held.extend_from_slice(value);
+                }
+                _ => *held = Held::Text(value.to_vec()).into(),
+            },
+        }
+    }
+
+    /// Puts anything at a key, whatever was there.
+    fn insert(&mut self, key: &[u8], held: impl Into<Arc<Held>>) {
+        let held = held.into();
+        if let (Some(appeared), Held::List(_) | Held::Sorted(_)) = (&mut self.appeared.0, &*held) {
+            appeared.push(key.to_vec());
+        }
+        self.keys.insert(key, held);
+    }
+
+    /// Whoever watches the key is to know.
+    #[inline]
+    fn changed(&mut self, key: &[u8]) {
+        if !self.watched.is_empty() {
+            self.watched.forget(key);
+        }
+    }
+
+    /// A collection without elements is none.
+    fn drop_empty(&mut self, key: &[u8]) {
+        if self.keys.get(key).is_some_and(|held| held.is_empty()) {
+            self.remove(key);
+        }
+    }
+
+    /// The first of these keys that holds what a command takes. Who has waited for one is not told what else is there.
+    fn first_with<'a>(&self, keys: &[&'a [u8]], fits: fn(&Held) -> bool, again: bool) -> Result<Option<&'a [u8]>, &'static str> {
+        for key in keys {
+            match self.keys.get(key) {
+                Some(held) if fits(held) => return Ok(Some(key)),
+                Some(_) if !again => return Err(WRONG_TYPE),
+                _ => {}
+            }
+        }
+        Ok(None)
+    }
+
+    /// One request of a command, and how long it is.
+    fn answer(&mut self, request: &[u8], out: &mut Reply<'_>) -> usize {
+        let Parsed::Request(words, length) = parse(request) else {
+            out.out.extend_from_slice(SYNTAX.as_bytes());
+            return request.len();
+        };
+        let at = out.out.len();
+        if let Err(why) = self.request(&words, out) {
+            out.out.truncate(at);
+            if why.contains("'@'") {
+                let name = String::from_utf8_lossy(words[0]).to_lowercase();
+                out.out.extend_from_slice(why.replace('@', &name).as_bytes());
+            } else {
+                out.out.extend_from_slice(why.as_bytes());
+            }
+        }
+        length
+    }
+
+    /// Requests that are one command: nothing happens between them, or they do not happen, because what they depend on has changed.
+    fn together(&mut self, mut requests: &[u8], out: &mut Reply<'_>) {
+        while let Some((mark @ (&UNCHANGED | &UNTOUCHED), rest)) = requests.split_first() {
+            let Some((digest, keys)) = rest.split_first_chunk::<8>() else { return out.line("-ERR syntax error") };
+            let Parsed::Request(words, length) = parse(keys) else { return out.line("-ERR syntax error") };
+            let now = if *mark == UNCHANGED { Some(self.digest(&words)) } else { self.watched.digest(&words) };
+            if now != Some(u64::from_le_bytes(*digest)) {
+                return out.no_list();
+            }
+            requests = &keys[length..];
+        }
+        let (mut count, mut answers, mut seed) = (0, vec![], out.seed);
+        while !requests.is_empty() {
+            let mut one = Reply { out: &mut answers, three: out.three, new: out.new, together: true, again: false, seed };
+            let length = self.answer(requests, &mut one);
+            (requests, count, seed) = (&requests[length..], count + 1, one.seed);
+        }
+        out.list(count);
+        out.out.extend_from_slice(&answers);
+    }
+
+    /// A whole command: what stands before it, and requests.
+    fn execute(&mut self, mut command: &[u8], answer: &mut Vec<u8>) {
+        let mut out = Reply { new: false, ..Reply::new(answer) };
+        loop {
+            match command.split_first() {
+                Some((&NEW, rest)) => (out.new, self.version, command) = (true, MARKED, rest),
+                Some((&THREE, rest)) => (out.three, command) = (true, rest),
+                Some((&AGAIN, rest)) => (out.again, command) = (true, rest),
+                Some((&SEED, rest)) => {
+                    let Some((seed, rest)) = rest.split_first_chunk() else { return out.line("-ERR syntax error") };
+                    (out.seed, command) = (u64::from_le_bytes(*seed), rest);
+                }
+                Some((&SAYS, says)) => return out.out.extend_from_slice(says),
+                Some((mark @ (&WATCH | &WATCH_KEYS), keys)) => {
+                    let words = if let Parsed::Request(words, _) = parse(keys) { words } else { vec![] };
+                    let digest = if *mark == WATCH { self.digest(&words) } else { self.watched.watch(self.now, &words) };
+                    out.out.push(*mark);
+                    return out.out.extend_from_slice(&digest.to_le_bytes());
+                }
+                Some((&TOGETHER, requests)) => return self.together(requests, &mut out),
+                _ => {
+                    let at = out.out.len();
+                    self.answer(command, &mut out);
+                    if out.out[at..] == [WAIT] {
+                        // What appears from now on is not to be missed.
+                        self.appeared.0.get_or_insert_default();
+                    }
+                    return;
+                }
+            }
+        }
+    }
+}
+
+impl StateMachine for Store {
+    fn is_read(&self, command: &[u8]) -> bool {
+        let mut command = command;
+        loop {
+            command = match command.split_first() {
+                Some((&THREE | &NEW, rest)) => rest,
+                Some((&SEED, rest)) => rest.get(8..).unwrap_or_default(),
+                _ => break,
+            };
+        }
+        if command.first() != Some(&b'*') {
+            return command.first() == Some(&SAYS);
+        }
+        // `*2\r\n$3\r\nGET\r\n..`
+        let name = command.split(|byte| *byte == b'\n').nth(2).and_then(|line| line.strip_suffix(b"\r"));
+        name.is_some_and(|name| {
+            !is(name, "SET")
+                && !is(name, "INCR")
+                && find(name).is_some_and(|command| command.kind == Kind::Reads || READS.contains(&command.name))
+        })
+    }
+
+    fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
+        if self.version.0 == 0 && matches!(command.first(), Some(&(b'*' | TOGETHER | THREE))) && !self.is_read(command) {
+            self.version = Version(1);
+        }
+        let Some((&PART, part)) = command.split_first() else { return self.execute(command, answer) };
+        match self.parts.put(self.now, part) {
+            Ok(None) => answer.push(PART),
+            Ok(Some(whole)) => self.execute(&whole, answer),
+            Err(why) => answer.extend_from_slice(why.as_bytes()),
+        }
+    }
+
+    fn time(&mut self, now: u64) {
+        self.now = now;
+        while let Some((until, _)) = self.next.first()
+            && *until <= now
+            && let Some((_, key)) = self.next.pop_first()
+        {
+            self.until.remove(&key);
+            self.keys.remove(&key);
+            self.changed(&key);
+        }
+        self.locks.time(now);
+        self.watched.time(now);
+        self.parts.time(now);
+    }
+
+    fn version(&self) -> u32 {
+        self.version.0
+    }
+
+    fn appeared(&mut self, listens: bool) -> Vec<Bytes> {
+        let appeared = self.appeared.0.take().unwrap_or_default();
+        self.appeared.0 = listens.then(Vec::new);
+        appeared
+    }
+
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        self.write(out);
+    }
+
+    fn freeze(&self) -> Frozen {
+        let frozen = self.frozen();
+        Box::new(move |out| frozen.write(out))
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        self.read(snapshot)
+    }
+
+    fn snapshot_writer(&self) -> SnapshotWriter {
+        let frozen = self.frozen();
+        Arc::new(move |take| frozen.write_pieces(take))
+    }
+
+    fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
+        Store::reader()
+    }
+
+    fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
+        self.become_read(reader)
+    }
+}
+
+/// They draw random numbers, but change nothing.
+const READS: [&str; 4] = ["HRANDFIELD", "RANDOMKEY", "SRANDMEMBER", "ZRANDMEMBER"];
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,254 @@
+//! Replicas in processes of their own, clients that load them, and what these have seen.
+
+use heardof_linear::{Object, Operation};
+use heardof_net::reserve_addresses;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// How long clients wait for an answer; an operation without one may have happened or not. Far above what any takes, also on a busy machine.
+pub const PATIENCE: Duration = Duration::from_secs(60);
+/// How often each client is answered at least when what happens is over.
+const ANSWERS: usize = 30;
+
+#[expect(clippy::disallowed_methods, reason = "histories of real processes have real times")]
+pub fn now() -> Instant {
+    Instant::now()
+}
+
+/// An empty folder for a test.
+pub fn folder(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    // It is there only if the test ran before.
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).expect("there is room");
+    folder
+}
+
+#[derive(Default)]
+pub struct Cluster {
+    /// The folder of their disks, if they have any.
+    pub storage: Option<PathBuf>,
+    /// What else each is told, and what each is started by: the words before the program.
+    pub options: Vec<String>,
+    pub by: Vec<Vec<String>>,
+    pub replicas: Vec<Child>,
+    pub peers: Vec<SocketAddr>,
+    pub doors: Vec<SocketAddr>,
+}
+
+impl Cluster {
+    pub fn start(n: usize) -> Cluster {
+        Cluster::with(n, None)
+    }
+
+    pub fn with(n: usize, storage: Option<PathBuf>) -> Cluster {
+        let mut cluster = Cluster::new(n);
+        cluster.storage = storage;
+        cluster.started()
+    }
+
+    /// Replicas that are not started yet.
+    pub fn new(n: usize) -> Cluster {
+        let addresses = reserve_addresses(2 * n).expect("there are free ports").leak();
+        let (peers, doors) = addresses.split_at(n);
+        let mut cluster = Cluster::default();
+        (cluster.peers, cluster.doors) = (peers.to_vec(), doors.to_vec());
+        cluster
+    }
+
+    pub fn started(mut self) -> Cluster {
+        self.replicas = (0..self.peers.len()).map(|id| self.replica(id)).collect();
+        self
+    }
+
+    pub fn replica(&self, id: usize) -> Child {
+        let list = |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let program = env!("CARGO_BIN_EXE_heardof-store").to_string();
+        let words: Vec<String> = self.by.get(id).into_iter().flatten().cloned().chain([program]).collect();
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]).args(&self.options);
+        command.args(["--id", &id.to_string(), "--peers", &list(&self.peers), "--clients", &list(&self.doors)]);
+        if let Some(folder) = &self.storage {
+            command.arg("--storage").arg(folder.join(id.to_string()));
+        }
+        spawned(&mut command)
+    }
+
+    /// Sends a signal to a replica.
+    pub fn signal(&self, id: usize, signal: &str) {
+        let sent = Command::new("kill").args([signal, &self.replicas[id].id().to_string()]).status();
+        assert!(sent.is_ok_and(|status| status.success()), "kill {signal}");
+    }
+
+    /// Who leads, as the first knows that says that it does.
+    pub fn leader(&self) -> usize {
+        let until = now() + PATIENCE;
+        let leads = |door: &SocketAddr| {
+            let mut client = Client::new(*door, until)?;
+            client.0.get_ref().set_read_timeout(Some(Duration::from_millis(300))).expect("a time");
+            client.text("INFO").filter(|text| text.contains("\nleads:1\r"))
+        };
+        loop {
+            if let Some(leader) = self.doors.iter().position(|door| leads(door).is_some()) {
+                return leader;
+            }
+            assert!(now() < until, "somebody leads");
+        }
+    }
+}
+
+/// A replica that has begun. It says so just before it lets clients in.
+pub fn spawned(command: &mut Command) -> Child {
+    let mut replica = command.stdout(Stdio::piped()).spawn().expect("it starts");
+    let mut line = String::new();
+    BufReader::new(replica.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it speaks");
+    assert!(line.contains("event=starts"), "{line}");
+    replica
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        for replica in &mut self.replicas {
+            // It may be gone already.
+            let _ = replica.kill();
+            let _ = replica.wait();
+        }
+    }
+}
+
+/// What a replica has in memory, in megabytes.
+pub fn memory(cluster: &Cluster, id: usize) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[id].id())).expect("it runs");
+    let kilobytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB")?.parse::<u64>().ok());
+    kilobytes.expect("it has some") / 1024
+}
+
+pub struct Client(pub BufReader<TcpStream>);
+
+impl Client {
+    /// Tries until the door is open.
+    pub fn new(door: SocketAddr, until: Instant) -> Option<Client> {
+        loop {
+            match TcpStream::connect_timeout(&door, PATIENCE) {
+                Ok(stream) => {
+                    stream.set_read_timeout(Some(PATIENCE)).expect("a time");
+                    stream.set_nodelay(true).expect("a socket");
+                    return Some(Client(BufReader::new(stream)));
+                }
+                Err(_) if now() < until => std::thread::yield_now(),
+                Err(_) => return None,
+            }
+        }
+    }
+
+    /// Says a line and reads one; `None`: nobody knows what came of it.
+    pub fn ask(&mut self, request: &str) -> Option<String> {
+        self.0.get_mut().write_all(format!("{request}\r\n").as_bytes()).ok()?;
+        let mut answer = String::new();
+        self.0.read_line(&mut answer).ok().filter(|read| *read > 0)?;
+        Some(answer.trim_end().to_string())
+    }
+
+    /// The same, for an answer of several lines.
+    pub fn text(&mut self, request: &str) -> Option<String> {
+        let length: usize = self.ask(request)?.strip_prefix('$')?.parse().ok()?;
+        let mut text = vec![0; length + 2];
+        self.0.read_exact(&mut text).ok()?;
+        String::from_utf8(text).ok()
+    }
+}
+
+/// Whether a replica takes part (again) before patience ends. Only then can the others do without one more.
+pub fn takes_part(door: SocketAddr) -> bool {
+    let until = now() + PATIENCE;
+    let asked = || Client::new(door, until)?.ask("GET /ready HTTP/1.1\r\n");
+    while now() < until {
+        if asked().is_some_and(|answer| answer == "HTTP/1.1 200 OK") {
+            return true;
+        }
+        std::thread::park_timeout(Duration::from_millis(5));
+    }
+    false
+}
+
+pub struct Counter;
+impl Object for Counter {
+    type Input = i64;
+    type Output = i64;
+    type State = i64;
+    fn step(state: &i64, by: &i64) -> (i64, i64) {
+        (state + by, state + by)
+    }
+}
+
+/// Adds to counters until the end, at one replica, or the next if that one is gone.
+pub fn work(doors: &[SocketAddr], first: usize, start: Instant, end: Instant) -> Vec<Operation<Counter>> {
+    let (mut door, mut history, mut bits) = (first, vec![], first as u64 + 1);
+    let mut client = None;
+    while now() < end {
+        let Some(asks) = &mut client else {
+            client = Client::new(doors[door % doors.len()], now());
+            door += usize::from(client.is_none());
+            continue;
+        };
+        bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        let (key, by) = (bits >> 33 & 31, (bits >> 40 & 3) as i64);
+        let nanos = || start.elapsed().as_nanos() as u64;
+        let called = nanos();
+        let answer = asks.ask(&format!("INCRBY {key} {by}"));
+        let sum =
+            answer.as_ref().map(|answer| answer.strip_prefix(':').and_then(|sum| sum.parse().ok()).unwrap_or_else(|| panic!("{answer}")));
+        history.push(Operation { key, input: by, called, returned: sum.map(|sum| (nanos(), sum)) });
+        if sum.is_none() {
+            (client, door) = (None, door + 1);
+        }
+    }
+    history
+}
+
+/// Ends the load, also when a test fails: its clients would be waited for for ever.
+struct Ends<'a>(&'a AtomicBool);
+
+impl Drop for Ends<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+/// What four clients of these replicas see while something happens to them, and until each has been answered some more times.
+pub fn under_load(doors: &[SocketAddr], start: Instant, happens: impl FnOnce()) -> Vec<Operation<Counter>> {
+    let stop = AtomicBool::new(false);
+    let until_stopped = |k: usize| {
+        let mut history = vec![];
+        let (mut after, mut until) = (0, None);
+        while after < ANSWERS {
+            let more = work(doors, k, start, now() + Duration::from_millis(50));
+            if stop.load(Ordering::Relaxed) {
+                after += more.iter().filter(|operation| operation.returned.is_some()).count();
+                assert!(now() < *until.get_or_insert_with(|| now() + PATIENCE), "client {k} is answered again");
+            }
+            history.extend(more);
+        }
+        history
+    };
+    let until_stopped = &until_stopped;
+    std::thread::scope(|scope| {
+        let clients: Vec<_> = (0..4).map(|k| scope.spawn(move || until_stopped(k))).collect();
+        let ends = Ends(&stop);
+        happens();
+        drop(ends);
+        clients.into_iter().flat_map(|client| client.join().expect("a history")).collect()
+    })
+}
+
+/// How long nobody was answered at most, in milliseconds, among answers from one time to another, in nanoseconds.
+pub fn silence(history: &[Operation<Counter>], from: u64, to: u64) -> u64 {
+    let mut times: Vec<u64> = history.iter().filter_map(|o| o.returned.map(|(at, _)| at)).filter(|at| (from..to).contains(at)).collect();
+    times.extend([from, to]);
+    times.sort_unstable();
+    times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0) / 1_000_000
+}

@@ -1,0 +1,19 @@
+//! Real replicas in processes of their own, and what their clients see whatever happens.
+
+mod behind;
+#[path = "../../../../fuzz/src/clients.rs"]
+mod clients;
+mod cluster;
+mod commands;
+mod deploy;
+mod disks;
+mod faults;
+mod fuzzed;
+mod hostile;
+mod leaders;
+mod limits;
+mod operate;
+#[path = "../../../../fuzz/src/replay.rs"]
+mod replay;
+mod snapshots;
+mod soak;
