@@ -1,6 +1,6 @@
 //! One question to a process that lets clients in, for people who wait.
 
-use crate::{NetError, tls};
+use crate::{Address, NetError, tls};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use std::io::{self, Read, Write};
@@ -34,12 +34,34 @@ pub fn ask(
     patience: Duration,
     is_whole: impl Fn(&[u8]) -> bool,
 ) -> io::Result<Vec<u8>> {
-    let socket = TcpStream::connect_timeout(&address, patience)?;
+    ask_at(&address.into(), access, question, patience, is_whole)
+}
+
+/// The same at any address. The certificate has to be for its host.
+///
+/// # Errors
+/// As for [`ask`]; also if the host is unknown.
+pub fn ask_at(
+    address: &Address,
+    access: Option<&Access>,
+    question: &[u8],
+    patience: Duration,
+    is_whole: impl Fn(&[u8]) -> bool,
+) -> io::Result<Vec<u8>> {
+    let mut socket = Err(io::ErrorKind::NotFound.into());
+    for address in address.resolve()? {
+        socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
+    }
+    let mut socket = socket?;
+    if let Some(tag) = address.tag() {
+        socket.write_all(&tag)?;
+    }
     socket.set_read_timeout(Some(patience))?;
     match access {
         None => converse(socket, question, is_whole),
         Some(Access(config)) => {
-            let session = ClientConnection::new(config.clone(), ServerName::from(address.ip())).map_err(io::Error::other)?;
+            let name = ServerName::try_from(address.host()).map_err(io::Error::other)?;
+            let session = ClientConnection::new(config.clone(), name).map_err(io::Error::other)?;
             converse(StreamOwned::new(session, socket), question, is_whole)
         }
     }

@@ -7,12 +7,14 @@
 //!
 //! A client that does not read what it is sent is not read either, and is hung up on when too much waits: it harms nobody else.
 
+use crate::address::{Endpoint, Tag};
+use crate::listener::Listener;
 use crate::queue::Queue;
 use crate::stream::{Stream, ends_when_dead, ends_when_lost};
 use crate::tls::Tls;
 use crate::transport::would_block;
 use heardof_core::Pid;
-use mio::net::{TcpListener, TcpStream};
+use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -70,6 +72,8 @@ pub enum FromClient<'a> {
 struct Client {
     id: ClientId,
     stream: Stream,
+    /// This process has called that one at a shared port, and has not written the tag yet.
+    untagged: Option<(Pid, Tag)>,
     /// Whether somebody vouches for it was told, if so.
     introduced: bool,
     /// What was not used.
@@ -97,7 +101,7 @@ pub struct Clients {
     most: usize,
     registry: Registry,
     tls: Option<Tls>,
-    listener: Option<TcpListener>,
+    listener: Option<Listener>,
     /// Somebody may wait to be let in.
     knocks: bool,
     places: Vec<Option<Client>>,
@@ -115,16 +119,11 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// Listens, if there is an address to listen at; with `tls`, all connections are secured.
-    pub(crate) fn open(registry: Registry, address: Option<SocketAddr>, tls: Option<Tls>) -> io::Result<Clients> {
-        let listener = match address {
-            None => None,
-            Some(address) => {
-                let mut listener = TcpListener::bind(address)?;
-                registry.register(&mut listener, Token(FIRST), Interest::READABLE)?;
-                Some(listener)
-            }
-        };
+    /// With `tls`, all connections are secured.
+    pub(crate) fn open(registry: Registry, mut listener: Option<Listener>, tls: Option<Tls>) -> io::Result<Clients> {
+        if let Some(listener) = &mut listener {
+            listener.register(&registry, Token(FIRST))?;
+        }
         let (places, free, buffer) = (vec![], vec![], vec![0; FEW + READ]);
         let (waiting, unread, gone) = (vec![], vec![], vec![]);
         Ok(Clients {
@@ -174,9 +173,18 @@ impl Clients {
     /// # Errors
     /// If the system cannot even try.
     pub fn call(&mut self, process: Pid, address: SocketAddr) -> io::Result<ClientId> {
+        self.call_at(process, &address.into())
+    }
+
+    /// The same wherever the process is now.
+    ///
+    /// # Errors
+    /// As for [`call`](Clients::call); also if its address is not known yet.
+    pub fn call_at(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
+        let (address, tag) = endpoint.next().ok_or(ErrorKind::AddrNotAvailable)?;
         let stream = TcpStream::connect(address)?;
         ends_when_lost(&stream, LOST);
-        self.admit(stream, Some(process))
+        self.admit(stream, Some(process), tag)
     }
 
     /// Sends bytes, with everything else of this turn. To somebody who has gone nothing is sent.
@@ -232,7 +240,7 @@ impl Clients {
     }
 
     /// `called`: this process has called that one.
-    fn admit(&mut self, mut stream: TcpStream, called: Option<Pid>) -> io::Result<ClientId> {
+    fn admit(&mut self, mut stream: TcpStream, called: Option<Pid>, tag: Option<Tag>) -> io::Result<ClientId> {
         let place = self.free.pop().unwrap_or_else(|| {
             self.places.push(None);
             self.places.len() - 1
@@ -244,7 +252,7 @@ impl Clients {
         ends_when_dead(&stream);
         // Without it answers wait for each other; it is still a connection.
         let _ = stream.set_nodelay(true);
-        let stream = match (&self.tls, called) {
+        let stream = match (self.tls.as_ref().filter(|_| tag.is_none()), called) {
             (None, _) => Stream::Plain(stream),
             (Some(tls), None) => Stream::Secured(tls.let_in(stream).into()),
             (Some(tls), Some(process)) => Stream::Secured(tls.connect(stream, process).into()),
@@ -254,6 +262,7 @@ impl Clients {
         self.places[place] = Some(Client {
             id,
             stream,
+            untagged: called.zip(tag),
             introduced: false,
             kept: Queue::default(),
             out: Queue::default(),
@@ -317,7 +326,7 @@ impl Clients {
             let Some(listener) = &self.listener else { return };
             match listener.accept() {
                 // One that the system does not watch is of no use: it is dropped, and may come again.
-                Ok((stream, _)) => _ = self.admit(stream, None),
+                Ok((stream, _)) => _ = self.admit(stream, None, None),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if would_block(&error) => self.knocks = false,
                 // Too many open files, perhaps: it is tried again in the next turn.
@@ -424,8 +433,28 @@ impl Clients {
         }
     }
 
+    /// The tag is written: what follows is secured, if connections are.
+    #[cold]
+    fn tagged(&mut self, place: usize, process: Pid) {
+        self.places[place] = self.places[place].take().map(|client| {
+            let stream = match (&self.tls, client.stream) {
+                (Some(tls), Stream::Plain(stream)) => Stream::Secured(tls.connect(stream, process).into()),
+                (_, stream) => stream,
+            };
+            Client { stream, untagged: None, ..client }
+        });
+        self.put(place);
+    }
+
     fn put(&mut self, place: usize) {
         let Some(Some(client)) = self.places.get_mut(place) else { return };
+        if let Some((process, tag)) = client.untagged {
+            return match client.stream.write(&tag) {
+                Ok(count) if count == tag.len() => self.tagged(place, process),
+                Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => client.blocked = true,
+                _ => self.close(place),
+            };
+        }
         let was_full = client.out.rest().len() > ENOUGH_TO_READ;
         while !client.blocked && !client.out.rest().is_empty() {
             match client.stream.write(client.out.rest()) {

@@ -18,7 +18,7 @@
 //! address = "127.0.0.1:7000"
 //! ```
 
-use crate::{NetError, TransportKind};
+use crate::{Endpoint, NetError, TransportKind};
 use heardof_core::value::Value;
 use heardof_core::{Datum, MAX_PROCESSES, Pid, Sort};
 use serde::Deserialize;
@@ -85,6 +85,8 @@ pub struct Cluster {
     pub loss: f64,
     /// Where the processes are, by id.
     pub addresses: Vec<SocketAddr>,
+    /// Where they are instead, by id, if they have host names, share ports or may move. Not for UDP.
+    pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
 }
 
@@ -152,6 +154,7 @@ impl Cluster {
             recovery: None,
             loss: 0.0,
             addresses,
+            endpoints: vec![],
             parameters: BTreeMap::new(),
         }
     }
@@ -186,6 +189,7 @@ impl Cluster {
             recovery: Some(recovery(parsed.recovery.as_ref())?),
             loss,
             addresses: addresses(&parsed.process)?,
+            endpoints: vec![],
             parameters: parsed.parameters,
         })
     }
@@ -193,6 +197,10 @@ impl Cluster {
     /// The number of processes.
     pub fn n(&self) -> usize {
         self.addresses.len()
+    }
+
+    pub(crate) fn endpoint(&self, process: Pid) -> Endpoint {
+        self.endpoints.get(process.index()).cloned().unwrap_or_else(|| self.addresses[process.index()].into())
     }
 
     /// The process with this id, if the file has it.

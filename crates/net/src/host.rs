@@ -12,10 +12,11 @@ use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{Disk, Opened};
+use crate::listener::Listener;
 use crate::refused::{Greeting, Refusals, Refused};
 use crate::tls::Tls;
 use crate::transport::{Losses, Transport};
-use crate::{Cluster, NetError, TransportKind};
+use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
 use heardof_core::Pid;
 use heardof_core::process::{Faults, Process};
 use heardof_core::trace::{Header, algorithm_name};
@@ -26,7 +27,6 @@ use mio::Events;
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -194,11 +194,16 @@ impl Host {
     }
 
     /// Lets clients in at this address, if there is one; secured if the connections of the processes are.
-    pub(crate) fn clients(&self, cluster: &Cluster, me: Pid, address: Option<SocketAddr>) -> Result<Clients, NetError> {
+    pub(crate) fn clients(&self, cluster: &Cluster, me: Pid, address: Option<&Address>) -> Result<Clients, NetError> {
         let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me)).transpose()?;
         let registry = self.transport.registry().try_clone().map_err(NetError::Network)?;
-        let unspecified = SocketAddr::from(([0, 0, 0, 0], 0));
-        Clients::open(registry, address, tls).map_err(|error| NetError::Listen { me, address: address.unwrap_or(unspecified), error })
+        let listener = address.map(|address| Listener::bind(me, address)).transpose()?;
+        Clients::open(registry, listener, tls).map_err(NetError::Network)
+    }
+
+    /// Lets the other nodes of this thread run instead of waiting so long. Returns how long it may still [wait](Host::wait).
+    pub(crate) async fn yield_to(&self, scheduler: &Scheduler, at_most: Duration) -> Duration {
+        scheduler.wait(self.transport.registry(), if self.transport.has_more() { Duration::ZERO } else { at_most }).await
     }
 
     /// What the last wait was told of the network.

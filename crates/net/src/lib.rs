@@ -9,6 +9,7 @@
 //!
 //! [`run`] takes one instance to its end; [`serve`] runs many for an application that goes on.
 
+mod address;
 mod ask;
 mod certificates;
 pub mod clients;
@@ -19,6 +20,7 @@ mod driver;
 mod error;
 pub mod garbage;
 mod host;
+mod listener;
 mod load;
 mod local;
 mod queue;
@@ -26,11 +28,13 @@ mod refused;
 mod serve;
 mod stream;
 mod tcp;
+mod thread;
 mod tls;
 mod transport;
 mod udp;
 
-pub use ask::{Access, ask};
+pub use address::{Address, Endpoint};
+pub use ask::{Access, ask, ask_at};
 pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::unix_time;
@@ -43,6 +47,7 @@ pub use load::{Load, Measured, Subject, load};
 pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
 pub use refused::{Refused, Why};
-pub use serve::{SHORTEST_SLEEP, ServeOptions, Served, Service, serve};
+pub use serve::{SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
+pub use thread::{Scheduler, SharedThread};
 pub use tls::{AUTHORITY, certificate_files, certificate_name};
 pub use transport::TransportKind;

@@ -9,7 +9,7 @@
 //! same frames as the decisions, and everything to be made durable is one sync. So the busier a node, the less a decision costs.
 
 use crate::host::{Host, Identity, nanos};
-use crate::{ClientId, Clients, Cluster, FromClient, NetError, Refused};
+use crate::{Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Node, Output, Timing};
@@ -126,6 +126,21 @@ pub struct Served {
 /// # Errors
 /// Only those of the environment: a port in use, a disk that fails or whose content cannot be trusted.
 pub fn serve<P: Process>(cluster: &Cluster, me: Pid, options: &ServeOptions, service: &mut impl Service<P>) -> Result<Served, NetError> {
+    let clients = options.clients.map(Address::from);
+    Scheduler::block_on(async |scheduler| serve_on(&scheduler, cluster, me, (options, clients.as_ref()), service).await)
+}
+
+/// The same on a thread that may be [shared](crate::SharedThread), and with any kind of address instead of [`ServeOptions::clients`].
+///
+/// # Errors
+/// As for [`serve`].
+pub async fn serve_on<P: Process>(
+    scheduler: &Scheduler,
+    cluster: &Cluster,
+    me: Pid,
+    (options, clients): (&ServeOptions, Option<&Address>),
+    service: &mut impl Service<P>,
+) -> Result<Served, NetError> {
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
     let timing = Timing {
         round_timeout: nanos(cluster.round_timeout),
@@ -151,7 +166,7 @@ pub fn serve<P: Process>(cluster: &Cluster, me: Pid, options: &ServeOptions, ser
     }
     hosted.app.begin(&mut hosted.node);
     hosted.handle_start(0);
-    let mut clients = host.clients(cluster, me, options.clients)?;
+    let mut clients = host.clients(cluster, me, clients)?;
     let mut alarms = vec![];
     loop {
         let goes_on = hosted.app.turn(&mut hosted.node, host.time());
@@ -177,6 +192,7 @@ pub fn serve<P: Process>(cluster: &Cluster, me: Pid, options: &ServeOptions, ser
         }
         let idle = if durable || clients.has_more() { Duration::ZERO } else { host.idle(&hosted).min(hosted.app.patience()) };
         let sleep = if idle.is_zero() { idle } else { idle.clamp(SHORTEST_SLEEP, LONGEST_WAIT) };
+        let sleep = host.yield_to(scheduler, sleep).await;
         host.wait(sleep, &mut hosted, &mut |_, _, _| ())?;
         clients.turn(host.events(), &mut |client, what| hosted.app.client(client, what));
     }

@@ -12,7 +12,10 @@
 //! All connections read into one buffer, from which frames are handed over as they are; a connection keeps only the frame that has not come
 //! completely. What is sent is collected for each peer and written at once.
 
+use crate::Cluster;
+use crate::address::{Endpoint, Tag};
 use crate::clock::now;
+use crate::listener::Listener;
 use crate::refused::Why;
 use crate::stream::{Stream, ends_when_lost};
 use crate::tls::Tls;
@@ -20,7 +23,7 @@ use crate::transport::{Losses, would_block};
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROOM};
 use mio::event::Event;
-use mio::net::{TcpListener, TcpStream};
+use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -50,7 +53,9 @@ const BOTH: Interest = Interest::READABLE.add(Interest::WRITABLE);
 
 /// Another process.
 struct Peer {
-    address: SocketAddr,
+    endpoint: Endpoint,
+    /// What the last call has to begin with.
+    tag: Option<Tag>,
     line: Line,
     /// Frames with their lengths, and how much of it is written.
     out: Vec<u8>,
@@ -95,7 +100,7 @@ pub(crate) struct Tcp {
     me: Pid,
     registry: Registry,
     tls: Option<Tls>,
-    listener: TcpListener,
+    listener: Listener,
     hello: Vec<u8>,
     /// By process; none to oneself.
     peers: Vec<Option<Peer>>,
@@ -112,15 +117,20 @@ pub(crate) struct Tcp {
 }
 
 impl Tcp {
-    /// Listens at the own address.
-    pub(crate) fn open(addresses: &[SocketAddr], me: Pid, hello: &[u8], registry: Registry, tls: Option<Tls>) -> io::Result<Tcp> {
-        let mut listener = TcpListener::bind(addresses[me.index()])?;
-        registry.register(&mut listener, LISTENER, Interest::READABLE)?;
+    pub(crate) fn open(
+        cluster: &Cluster,
+        me: Pid,
+        mut listener: Listener,
+        hello: &[u8],
+        registry: Registry,
+        tls: Option<Tls>,
+    ) -> io::Result<Tcp> {
+        listener.register(&registry, LISTENER)?;
         let now = now();
         let peer = |q: Pid| {
-            let address = addresses[q.index()];
             (q != me).then_some(Peer {
-                address,
+                endpoint: cluster.endpoint(q),
+                tag: None,
                 line: Line::Down,
                 out: vec![],
                 written: 0,
@@ -136,7 +146,7 @@ impl Tcp {
             tls,
             listener,
             hello: hello.to_vec(),
-            peers: Pid::all(addresses.len()).map(peer).collect(),
+            peers: Pid::all(cluster.n()).map(peer).collect(),
             waiting: vec![],
             connections: vec![],
             unread: vec![],
@@ -367,6 +377,9 @@ impl Tcp {
             (Ok(None), Err(error)) if error.kind() == ErrorKind::NotConnected => return peer.line = Line::Calling(stream, since),
             _ => return peer.down(self.now),
         };
+        if peer.tag.is_some_and(|tag| stream.write_all(&tag).is_err()) {
+            return peer.down(self.now);
+        }
         // Four times as long as it took now, or what a moment of load may take.
         (peer.patience, peer.unanswered) = (((self.now - since) * 4).clamp(LOST, STALL), 0);
         ends_when_lost(&stream, peer.patience);
@@ -415,10 +428,11 @@ impl Peer {
     fn call(&mut self, registry: &Registry, token: Token, now: Instant) {
         self.call_at = now + self.pause;
         self.pause = (self.pause * 2).min(BACK_OFF.1);
-        if let Ok(mut stream) = TcpStream::connect(self.address)
+        if let Some((address, tag)) = self.endpoint.next()
+            && let Ok(mut stream) = TcpStream::connect(address)
             && registry.register(&mut stream, token, BOTH).is_ok()
         {
-            self.line = Line::Calling(stream, now);
+            (self.line, self.tag) = (Line::Calling(stream, now), tag);
         }
     }
 

@@ -4,6 +4,7 @@
 //! leaves with [`Transport::flush`], one write for each connection.
 
 use crate::clock::now;
+use crate::listener::Listener;
 use crate::refused::{Refused, Why};
 use crate::tcp::Tcp;
 use crate::tls::Tls;
@@ -74,7 +75,7 @@ impl Losses {
 
 enum Link {
     Udp(Udp),
-    Tcp(Tcp),
+    Tcp(Box<Tcp>),
 }
 
 /// The network as one process sees it.
@@ -93,21 +94,26 @@ impl Transport {
         let registry = poll.registry().try_clone().map_err(NetError::Network)?;
         let link = match cluster.transport {
             TransportKind::Udp => Link::Udp(Udp::open(&cluster.addresses, me, &registry).map_err(listen)?),
-            TransportKind::Tcp => Link::Tcp(Tcp::open(&cluster.addresses, me, hello, registry, None).map_err(listen)?),
-            TransportKind::Tls => {
-                let tls = Tls::open(cluster, me)?;
-                Link::Tcp(Tcp::open(&cluster.addresses, me, hello, registry, Some(tls)).map_err(listen)?)
+            TransportKind::Tcp | TransportKind::Tls => {
+                let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me)).transpose()?;
+                let own = cluster.endpoint(me).address().unwrap_or_else(|| cluster.addresses[me.index()].into());
+                Link::Tcp(Tcp::open(cluster, me, Listener::bind(me, &own)?, hello, registry, tls).map_err(listen)?.into())
             }
         };
         Ok(Transport { poll, events: Events::with_capacity(EVENTS), link, losses: Losses::default() })
     }
 
-    /// Waits until something happens, at most so long, and says when that was.
-    pub(crate) fn wait(&mut self, at_most: Duration) -> Result<Instant, NetError> {
-        let more = match &self.link {
+    /// Whether something can be read without waiting.
+    pub(crate) fn has_more(&self) -> bool {
+        match &self.link {
             Link::Udp(udp) => udp.has_more(),
             Link::Tcp(tcp) => tcp.has_more(),
-        };
+        }
+    }
+
+    /// Waits until something happens, at most so long, and says when that was.
+    pub(crate) fn wait(&mut self, at_most: Duration) -> Result<Instant, NetError> {
+        let more = self.has_more();
         match self.poll.poll(&mut self.events, Some(if more { Duration::ZERO } else { at_most })) {
             Err(error) if error.kind() != ErrorKind::Interrupted => Err(NetError::Network(error)),
             _ => Ok(now()),
