@@ -2,7 +2,7 @@
 
 use crate::chance::Chance;
 use crate::faults::{Fired, Kind};
-use crate::oracle::{Bound, Findings, Oracle};
+use crate::oracle::{Bound, Findings, Oracle, is_true};
 use crate::plan::{Plan, Swarm};
 use crate::planted::{Bug, planted};
 use crate::run::{Outcome, Task, run};
@@ -45,7 +45,7 @@ impl<P: Specified> Choices<P> {
             let inputs: Vec<P::Input> = P::Input::sort().enumerate(&bounds).iter().filter_map(P::Input::from_datum).collect();
             let parameters = P::Parameters::sort().enumerate(&bounds);
             let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();
-            parameters.retain(|q| resilience.iter().all(|spec| !matches!(&spec.run, SpecFn::Size(holds) if !holds(n, q))));
+            parameters.retain(|q| resilience.iter().all(|spec| !matches!(&spec.run, SpecFn::Size(holds) if !is_true(|| holds(n, q)))));
             parameters.retain(|q| !inputs.is_empty() && (initial.is_empty() || some_inputs(&initial, n, &inputs, q).is_some()));
             if !parameters.is_empty() {
                 of_size.insert(n, (inputs, parameters));
@@ -83,7 +83,7 @@ impl<P: Specified> Choices<P> {
 /// Whether the inputs of all processes satisfy `#[initial]`.
 fn may_begin<P: Specified>(initial: &[Spec<P>], inputs: &[P::Input], parameters: &P::Parameters) -> bool {
     let first = || System::start(first(inputs, parameters), parameters.clone());
-    initial.iter().all(|spec| !matches!(&spec.run, SpecFn::State(holds) if !holds(&first())))
+    initial.iter().all(|spec| !matches!(&spec.run, SpecFn::State(holds) if !is_true(|| holds(&first()))))
 }
 
 /// Inputs of n processes that satisfy `#[initial]`, always the same. Equal ones come first: among many processes they are never drawn.

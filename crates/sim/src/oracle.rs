@@ -149,7 +149,7 @@ impl<P: Specified> Oracle<P> {
             }
         }
         run.forwarded();
-        run.findings.blocked = run.blocked(alive);
+        run.findings.blocked = is_true(|| run.blocked(alive));
         run.findings
     }
 
@@ -266,12 +266,12 @@ impl<P: Specified> Run<'_, P> {
 
     /// Whether a predicate holds of the round that was heard last.
     fn holds(&self, predicate: &Spec<P>) -> bool {
-        match (&predicate.run, &self.heard) {
+        is_true(|| match (&predicate.run, &self.heard) {
             (SpecFn::Heard(f), [Some(now), _]) => f(now),
             (SpecFn::StateHeard(f), [Some(now), _]) => f(&self.system, now),
             (SpecFn::HeardTwice(f), [Some(now), Some(before)]) => f(before, now),
             _ => true,
-        }
+        })
     }
 
     fn predicates(&mut self, round: usize) {
@@ -331,6 +331,11 @@ impl<P: Specified> Run<'_, P> {
             }
         }
     }
+}
+
+/// A claim without a result does not hold. Outside of the safety predicates that can happen to one that is proved to be defined.
+pub(crate) fn is_true(claim: impl FnOnce() -> bool) -> bool {
+    std::panic::catch_unwind(std::panic::AssertUnwindSafe(claim)).unwrap_or(false)
 }
 
 /// What a process sees in a round that it recorded.

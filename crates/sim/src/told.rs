@@ -1,6 +1,6 @@
 //! What applications are told, judged by itself: all that one could test who had no recordings and no model.
 
-use crate::oracle::Oracle;
+use crate::oracle::{Oracle, is_true};
 use crate::run::Task;
 use heardof_core::process::Process;
 use heardof_core::spec::{SpecFn, Specified};
@@ -19,8 +19,8 @@ pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>) -> Vec<(Instance
         let (mut states, mut knows) = (first.clone(), vec![false; n]);
         let mut fails = |old: Option<&System<P>>, now: &System<P>| {
             let fails = oracle.told.iter().filter(|property| match (&property.run, old) {
-                (SpecFn::State(holds), None) => !holds(now),
-                (SpecFn::Step(holds), Some(old)) => !holds(old, now),
+                (SpecFn::State(holds), None) => !is_true(|| holds(now)),
+                (SpecFn::Step(holds), Some(old)) => !is_true(|| holds(old, now)),
                 _ => false,
             });
             broken.extend(fails.map(|property| (instance, property.name)));

@@ -21,4 +21,6 @@ mod text;
 #[path = "../../../testdata/soundness/ticket.rs"]
 mod ticket;
 mod twin;
+#[path = "../../../testdata/soundness/undefined_claim.rs"]
+mod undefined_claim;
 mod waited;

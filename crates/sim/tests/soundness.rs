@@ -68,3 +68,8 @@ fn sizes_without_admissible_inputs_are_left_out() {
     let sizes = program::<crate::no_inputs::NoInputs>().in_force(|| Choices::<TextProcess>::all(&[1, 2, 3], 2).of_size.len());
     assert_eq!(sizes, 0);
 }
+
+#[test]
+fn a_property_without_a_result_does_not_hold() {
+    assert_eq!(fails::<crate::undefined_claim::UndefinedClaim>(&[Kind::Loss]), [What::Property]);
+}

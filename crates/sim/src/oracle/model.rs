@@ -10,7 +10,7 @@
 //!
 //! Where processes may be Byzantine, those that are gone are some of them, and properties do not speak of them.
 
-use super::{Oracle, Recording};
+use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::lockstep::{Choice, step};
 use heardof_core::process::{Faults, Process};
@@ -46,11 +46,11 @@ impl<P: Specified> Oracle<P> {
     /// Adds the properties that do not hold of a state, and of the step that led to it.
     pub(super) fn properties_of(&self, old: Option<&System<P>>, now: &System<P>, broken: &mut Vec<(&'static str, usize)>) {
         for property in &self.properties {
-            let holds = match (&property.run, old) {
+            let holds = is_true(|| match (&property.run, old) {
                 (SpecFn::State(holds), _) => holds(now),
                 (SpecFn::Step(holds), Some(old)) => holds(old, now),
                 _ => true,
-            };
+            });
             if !holds && broken.iter().all(|(name, _)| *name != property.name) {
                 broken.push((property.name, now.round()));
             }
@@ -75,7 +75,7 @@ impl<P: Specified> Oracle<P> {
             let heard = heard_of(system, &choice);
             (choice, heard)
         })
-        .find(|(_, heard)| self.safety.iter().all(|predicate| allows(predicate, system, before, heard)))
+        .find(|(_, heard)| self.safety.iter().all(|predicate| is_true(|| allows(predicate, system, before, heard))))
     }
 }
 
