@@ -1,6 +1,7 @@
 //! House-keeping: `tidy` tests the invariants that ARCHITECTURE.md states and Cargo cannot enforce, `solver` sets up what the prover
 //! needs, `instructions` keeps the engine as fast as it is, `production` builds what runs for long.
 
+mod earlier;
 mod instructions;
 mod production;
 mod solver;
@@ -20,6 +21,7 @@ Commands:
   solver  Makes sure that there is an SMT solver: z3 of the PATH, else one that pip fetches into target/solver
   instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the bar, 3 without valgrind
   production  Builds heardof-store into target/production: first one that counts what replicas do, then one laid out for it (10 minutes)
+  earlier Builds heardof-store of the earliest release, for the test of an upgrade, and prints its path
   help    Prints this
 
 Example: cargo run -p xtask -- tidy";
@@ -80,12 +82,22 @@ fn main() -> ExitCode {
                 ExitCode::from(2)
             }
         },
+        Some("earlier") => match earlier::run(&root) {
+            Ok(program) => {
+                println!("{}", program.display());
+                ExitCode::SUCCESS
+            }
+            Err(error) => {
+                eprintln!("earlier: {error}");
+                ExitCode::from(2)
+            }
+        },
         Some("help" | "--help" | "-h") | None => {
             println!("{HELP}");
             ExitCode::SUCCESS
         }
         Some(other) => {
-            eprintln!("unknown command `{other}`; expected `tidy`, `solver`, `instructions` or `production`\n\n{HELP}");
+            eprintln!("unknown command `{other}`; expected `tidy`, `solver`, `instructions`, `production` or `earlier`\n\n{HELP}");
             ExitCode::from(2)
         }
     }

@@ -1,19 +1,23 @@
 //! Asking replicas who they are, and having that change. Any of them will do: one that does not lead says who does. If they have a secret
 //! ([`Setup::secret`](crate::Setup)), who asks has to know it.
 
+use crate::Location;
 use crate::members::{Member, Members};
+use crate::progress::{Heartbeat, Progress};
 use crate::server::{frame, hello, kind};
-use heardof_net::NetError;
+use heardof_net::{Address, NetError};
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
 /// How long an answer may take.
-const PATIENCE: Duration = Duration::from_millis(500);
+const PATIENCE: Duration = Duration::from_secs(2);
 /// Replicas that change are asked again after so long, and so often.
 const PAUSE: Duration = Duration::from_millis(20);
 const TIMES: usize = 1000;
+/// How often a closed connection is tried again.
+const RECONNECTS: usize = 25;
 
 /// What replicas want to see of who asks.
 #[derive(Clone, Debug, Default)]
@@ -33,15 +37,90 @@ impl Access {
 }
 
 /// One question, one answer.
-fn ask(access: &Access, door: SocketAddr, question: &str) -> io::Result<String> {
+fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
     let mut out = hello(&access.secret);
     frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
     let length = |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
-    let answer = heardof_net::ask(door, access.certificate.as_ref(), &out, PATIENCE, |answer| {
+    let answer = heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, |answer| {
         length(answer).is_some_and(|length| answer.len() >= length)
-    })?;
+    });
+    let silent = || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
+    let answer = answer.map_err(|error| if error.kind() == io::ErrorKind::WouldBlock { silent() } else { error })?;
     let text = answer.get(4 + 1 + 8..).unwrap_or_default();
     String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("expected a text"))
+}
+
+/// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.
+#[derive(Clone, Debug)]
+pub struct Admin {
+    access: Access,
+    address: Address,
+}
+
+impl Admin {
+    /// Nothing is sent yet.
+    pub fn new(access: &Access, address: Address) -> Admin {
+        Admin { access: access.clone(), address }
+    }
+
+    /// The members, as that replica knows them.
+    pub fn members(&self) -> io::Result<Members> {
+        let text = self.read("")?;
+        Members::parse(&text).ok_or_else(|| io::Error::other(text))
+    }
+
+    /// Where the members and learners are, and how far. Empty if that replica is of a release that does not report it.
+    pub fn progress(&self) -> io::Result<Vec<Progress>> {
+        Ok(Heartbeat::parse(&self.read(&Heartbeat::default().to_string())?).unwrap_or_default().replicas)
+    }
+
+    /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that.
+    pub fn remove(&self, name: &str) -> io::Result<Members> {
+        let identity = crate::identity(name);
+        self.change(&format!("remove {identity}"), |members| members.place(identity).is_none())
+    }
+
+    pub(crate) fn add(&self, member: Member) -> io::Result<Members> {
+        self.change(&format!("add {member}"), |members| members.place(member.peer).is_some())
+    }
+
+    /// A replica closes its connections for a moment when the members change.
+    fn read(&self, question: &str) -> io::Result<String> {
+        use io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
+        for _ in 0..RECONNECTS {
+            match ask(&self.access, &self.address, question) {
+                Err(error) if matches!(error.kind(), ConnectionRefused | ConnectionReset | UnexpectedEof) => {
+                    std::thread::park_timeout(PAUSE)
+                }
+                answer => return answer,
+            }
+        }
+        ask(&self.access, &self.address, question)
+    }
+
+    /// Asks until it is as wished.
+    fn change(&self, question: &str, is_so: impl Fn(&Members) -> bool) -> io::Result<Members> {
+        let mut known: Vec<Location> = self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
+        if known.is_empty() {
+            known = self.members()?.list.iter().filter_map(Location::of).collect();
+        }
+        let mut others = known.into_iter().map(|location| location.clients).chain([self.address.clone()]).cycle();
+        let mut at = self.address.clone();
+        for _ in 0..TIMES {
+            match ask(&self.access, &at, question) {
+                Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
+                    (Some(members), _) if is_so(&members) => return Ok(members),
+                    (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
+                    (_, Some(("ask", leader))) => at = leader.parse().unwrap_or(at),
+                    // It has just begun to change.
+                    _ => {}
+                },
+                Err(_) => at = others.next().unwrap_or(at),
+            }
+            std::thread::park_timeout(PAUSE);
+        }
+        Err(io::Error::new(io::ErrorKind::TimedOut, "the change was not decided in time; is a majority of the replicas up?"))
+    }
 }
 
 /// Who the replicas are, as one of them knows it.
@@ -49,36 +128,7 @@ fn ask(access: &Access, door: SocketAddr, question: &str) -> io::Result<String> 
 /// # Errors
 /// If nobody answers there.
 pub fn members(access: &Access, door: SocketAddr) -> io::Result<Members> {
-    let text = ask(access, door, "")?;
-    Members::parse(&text).ok_or_else(|| io::Error::other(text))
-}
-
-/// Asks until it is as wished.
-fn change(access: &Access, door: SocketAddr, question: &str, is_so: impl Fn(&Members) -> bool) -> io::Result<Members> {
-    let known = members(access, door)?;
-    let doors: Vec<SocketAddr> = [door].into_iter().chain(known.list.iter().map(|member| member.door)).collect();
-    let (mut at, mut next) = (door, 0);
-    for times in 1.. {
-        let answer = ask(access, at, question);
-        match answer.as_deref().map(|text| (text, text.split_once(' '))) {
-            Ok((text, _)) if Members::parse(text).is_some_and(|members| is_so(&members)) => {
-                return Members::parse(text).ok_or_else(|| io::Error::other("no replicas"));
-            }
-            Ok((_, Some(("error", why)))) => return Err(io::Error::other(why.to_string())),
-            Ok((_, Some(("ask", leader)))) => at = leader.parse().unwrap_or(door),
-            // It has just begun to change, or does not answer while it does.
-            Ok(_) => {}
-            Err(_) => {
-                next += 1;
-                at = doors[next % doors.len()];
-            }
-        }
-        if times == TIMES {
-            return Err(answer.err().unwrap_or_else(|| io::ErrorKind::TimedOut.into()));
-        }
-        std::thread::park_timeout(PAUSE);
-    }
-    unreachable!("it ends before")
+    Admin::new(access, door.into()).members()
 }
 
 /// Has a replica taken in, and says who they are then. If one with its address is there already, that is not changed: see [`Member::life`].
@@ -86,7 +136,7 @@ fn change(access: &Access, door: SocketAddr, question: &str, is_so: impl Fn(&Mem
 /// # Errors
 /// If nobody answers, or it is refused.
 pub fn join(access: &Access, door: SocketAddr, member: Member) -> io::Result<Members> {
-    change(access, door, &format!("add {member}"), |members| members.place(member.peer).is_some())
+    Admin::new(access, door.into()).add(member)
 }
 
 /// Has the replica with this address removed.
@@ -94,5 +144,5 @@ pub fn join(access: &Access, door: SocketAddr, member: Member) -> io::Result<Mem
 /// # Errors
 /// If nobody answers, or it is refused.
 pub fn remove(access: &Access, door: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
-    change(access, door, &format!("remove {peer}"), |members| members.place(peer).is_none())
+    Admin::new(access, door.into()).remove(&peer.to_string())
 }

@@ -43,6 +43,9 @@ const NO_ROOM: u64 = 1_000_000_000;
 /// A journal without zeros grows by so many bytes at a time. On a small disk there are so many bytes of journals at least before a snapshot.
 const STEP: u64 = 1 << 20;
 
+/// A file that marks a folder whose state differs from that of the other replicas.
+const DIVERGED: &str = "diverged";
+
 /// An open disk.
 #[derive(Debug)]
 pub struct Disk {
@@ -224,6 +227,9 @@ impl Disk {
     pub(crate) fn open_with(folder: &Path, owner: Owner, reader: &mut dyn ReadsDisk) -> Result<(Disk, Past), NetError> {
         let fail = |error| NetError::Storage { process: owner.process, path: folder.to_path_buf(), error };
         std::fs::create_dir_all(folder).map_err(fail)?;
+        if let Ok(why) = std::fs::read_to_string(folder.join(DIVERGED)) {
+            return Err(NetError::File { path: folder.join(DIVERGED), error: io::Error::other(why) });
+        }
         let lock = File::create(folder.join("lock")).map_err(fail)?;
         match lock.try_lock() {
             Ok(()) => {}
@@ -374,6 +380,28 @@ impl Disk {
             Ok(length)
         };
         self.writing = Some((std::thread::spawn(write), number));
+    }
+
+    /// Replaces what is there by the state of a replica that does not run, and waits until that is durable.
+    pub(crate) fn replace<S: StateMachine>(mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
+        self.begin(replica)?;
+        if self.stuck.is_some() {
+            return Err(self.failed()(ErrorKind::StorageFull.into()));
+        }
+        self.keep_state(replica);
+        let (writing, _) = self.writing.take().expect("it was just begun");
+        writing.join().expect("writing a file does not panic").map(drop).map_err(self.failed())
+    }
+
+    /// Whether a replica has run in this folder.
+    pub(crate) fn exists(folder: &Path) -> bool {
+        numbers(folder, "journal").is_ok_and(|journals| !journals.is_empty())
+    }
+
+    /// No replica is to start from this folder again, for this reason.
+    pub(crate) fn condemn(&self, why: &str) -> io::Result<()> {
+        std::fs::write(self.folder.join(DIVERGED), why)?;
+        File::open(&self.folder)?.sync_all()
     }
 
     /// Whether the replica has something else in memory that is as long as its state: then a snapshot waits, if it can.

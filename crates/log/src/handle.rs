@@ -1,6 +1,7 @@
 //! The handle of a replica in this process.
 
 mod command;
+mod digest;
 mod error;
 mod machine;
 mod pending;
@@ -16,79 +17,18 @@ pub use machine::{Entry, State};
 pub use pending::Pending;
 pub use status::{Status, Watch};
 
-use crate::{Event, Setup};
+use crate::run::Admission;
+use crate::{Address, Config, Start};
+use heardof_net::Scheduler;
 use machine::Machine;
 use queue::{Program, Queue};
 use requests::Requests;
 use std::cell::RefCell;
-use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::task::Poll;
 use undo::message;
-
-/// One replica and where the others are.
-#[derive(Clone, Debug)]
-pub struct Config {
-    /// The place of this replica in the lists of addresses.
-    pub me: usize,
-    /// Where replicas decide slots with each other. Nobody else may reach these addresses, unless there are [certificates](Config::certificates).
-    pub peer_addresses: Vec<SocketAddr>,
-    /// Where replicas hand on commands to the leader and fetch what they have missed.
-    pub client_addresses: Vec<SocketAddr>,
-    /// After so long without a word from the leader another replica takes its place.
-    pub timeout: Duration,
-    /// The folder in which this replica keeps log, votes and snapshots. Without one, commands survive as long as a majority does not crash.
-    pub storage: Option<PathBuf>,
-    /// What replicas show each other at the client addresses. Empty: nothing.
-    pub secret: String,
-    /// The folder with this replica's certificate ([`crate::certificate_names`]) and that of the authority: then all connections use TLS.
-    pub certificates: Option<PathBuf>,
-    /// The version as which commands are proposed; `None`: [`State::VERSION`]. For an upgrade without a pause, first start every replica with the new program
-    /// and the old version here, and then again without it.
-    pub propose_as: Option<u16>,
-    /// Is called with what an operator should know, on the replica's thread.
-    pub on_event: fn(&Event),
-}
-
-impl Config {
-    /// Replica `me` of those at these addresses: without a disk, in a private network.
-    pub fn new(me: usize, peer_addresses: Vec<SocketAddr>, client_addresses: Vec<SocketAddr>) -> Config {
-        Config {
-            me,
-            peer_addresses,
-            client_addresses,
-            timeout: Setup::TIMEOUT,
-            storage: None,
-            secret: String::new(),
-            certificates: None,
-            propose_as: None,
-            on_event: |_| (),
-        }
-    }
-
-    /// What makes no sense in it.
-    fn problem(&self) -> Option<String> {
-        let (peers, clients) = (self.peer_addresses.len(), self.client_addresses.len());
-        if peers != clients {
-            return Some(format!("expected as many client addresses as peer addresses, found {clients} and {peers}"));
-        }
-        (self.me >= peers).then(|| format!("expected a replica below {peers}, which is the number of addresses, found me = {}", self.me))
-    }
-
-    fn setup(&self) -> Setup {
-        Setup {
-            timeout: self.timeout,
-            storage: self.storage.clone(),
-            secret: self.secret.clone(),
-            certificates: self.certificates.clone(),
-            tell: self.on_event,
-            ..Setup::new(self.me, self.peer_addresses.clone(), self.client_addresses.clone())
-        }
-    }
-}
 
 /// A replica in this process. Clones are handles of the same replica; it ends when the last one is dropped.
 pub struct Log<S: State>(Arc<Handle<S>>);
@@ -130,52 +70,70 @@ impl<S: State> Log<S> {
     /// # Errors
     /// As for [`open`](Log::open).
     pub fn open_with(config: Config, state: S) -> Pending<Log<S>> {
-        Log::start(config, state, |setup, machine, program| crate::run(setup, machine, program).map(drop))
+        Log::start(config, Start::Member, state)
     }
 
     /// Joins running replicas, one of which has this client address, and needs a [folder](Config::storage). The configuration names this replica alone.
     ///
     /// # Errors
     /// As for [`open`](Log::open); also if no replica answers there, or the others do not agree.
-    pub fn join(config: Config, client_address: SocketAddr) -> Pending<Log<S>>
+    pub fn join(config: Config, client_address: Address) -> Pending<Log<S>>
     where
         S: Default,
     {
-        Log::start(config, S::default(), move |setup, machine, program| crate::join(setup, client_address, machine, program).map(drop))
+        Log::start(config, Start::Join(client_address), S::default())
+    }
+
+    /// Follows running replicas as a learner: it has the state, proposes and reads, but does not vote and has no folder.
+    ///
+    /// # Errors
+    /// As for [`join`](Log::join).
+    pub fn follow(config: Config, client_address: Address) -> Pending<Log<S>>
+    where
+        S: Default,
+    {
+        Log::start(config, Start::Learner(client_address), S::default())
+    }
+
+    /// Starts a replica in any of these ways, for a log that begins with this state.
+    ///
+    /// # Errors
+    /// As for [`join`](Log::join).
+    pub fn start(config: Config, start: Start, state: S) -> Pending<Log<S>> {
+        let (sender, pending) = Pending::new();
+        let queue = Arc::new(Queue::new(sender));
+        let begin = move || {
+            let failed = |why: String| queue.end(&Error::Failed(why));
+            // Not on a shared thread, for it blocks.
+            let admission = match Admission::ask(&config, &start) {
+                Ok(admission) => admission,
+                Err(error) => return failed(error.to_string()),
+            };
+            let (thread, queue) = (config.thread.clone(), queue.clone());
+            let replica = async move |scheduler| replicate(&scheduler, &admission, &config, state, queue).await;
+            match thread {
+                Some(thread) => thread.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
+                None => Scheduler::block_on(replica),
+            }
+        };
+        match std::thread::Builder::new().name("heardof-log".into()).spawn(begin) {
+            Ok(_) => pending,
+            Err(error) => Pending::known(Err(Error::Failed(error.to_string()))),
+        }
+    }
+
+    /// [Recovers](crate::recover) the folder of a log that began with this state, and blocks until that is done.
+    ///
+    /// # Errors
+    /// Those of that function.
+    pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
+        let machine = Machine::new(state, Rc::new(RefCell::new(Requests::new(crate::new_number()))), config);
+        let recovered = catch_unwind(AssertUnwindSafe(|| crate::recover(config, machine)));
+        recovered.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {
         Log(Arc::new(Handle(queue)))
-    }
-
-    fn start(
-        config: Config,
-        state: S,
-        run: impl FnOnce(&Setup, Machine<S>, Program<S>) -> Result<(), heardof_net::NetError> + Send + 'static,
-    ) -> Pending<Log<S>> {
-        if let Some(problem) = config.problem() {
-            return Pending::known(Err(Error::Failed(problem)));
-        }
-        let (sender, pending) = Pending::new();
-        let queue = Arc::new(Queue::new(sender));
-        let replica = move || {
-            let requests = Rc::new(RefCell::new(Requests::new(crate::new_number())));
-            let machine = Machine::new(state, requests.clone(), &config);
-            let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
-            let program = Program { queue: queue.clone(), requests: requests.clone(), version, is_open: false };
-            let ended = catch_unwind(AssertUnwindSafe(|| run(&config.setup(), machine, program)));
-            let why = match ended {
-                Ok(Ok(())) => Error::Closed,
-                Ok(Err(error)) => Error::Failed(error.to_string()),
-                Err(panic) => Error::Failed(message(&*panic)),
-            };
-            requests.borrow_mut().end(&why);
-            queue.end(&why);
-        };
-        if let Err(error) = std::thread::Builder::new().name("heardof-log".into()).spawn(replica) {
-            return Pending::known(Err(Error::Failed(error.to_string())));
-        }
-        pending
     }
 
     /// Has a command executed on all replicas, once. The answer is there when this replica has executed it.
@@ -228,4 +186,19 @@ impl<S: State> Log<S> {
         self.0.0.close(Some(sender));
         pending
     }
+}
+
+/// Runs a replica, and answers what is open when it ends.
+async fn replicate<S: State>(scheduler: &Scheduler, admission: &Admission, config: &Config, state: S, queue: Arc<Queue<S>>) {
+    let requests = Rc::new(RefCell::new(Requests::new(crate::new_number())));
+    let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
+    let program = Program::new(queue.clone(), requests.clone(), version);
+    let mut run = Box::pin(async { admission.run(scheduler, config, Machine::new(state, requests.clone(), config), program).await });
+    let why = std::future::poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| run.as_mut().poll(context))) {
+        Ok(poll) => poll.map(|ended| ended.map_or_else(|error| Error::Failed(error.to_string()), |_| Error::Closed)),
+        Err(panic) => Poll::Ready(Error::Failed(message(&*panic))),
+    })
+    .await;
+    requests.borrow_mut().end(&why);
+    queue.end(&why);
 }

@@ -49,6 +49,8 @@ pub struct Journal {
     /// How many bytes are not written, more or less.
     size: usize,
     reserved: u64,
+    /// What the last mark has for [`Replica::votes_from`].
+    votes_from: Option<u64>,
     tells_lives: bool,
 }
 
@@ -91,8 +93,18 @@ impl Journal {
     pub fn new<S: StateMachine>(owner: &Owner, replica: &Replica<S>, votes: BTreeMap<u64, Vote>) -> (Journal, Write) {
         let (mut bytes, log) = storage::create(owner);
         let noted = replica.applied();
-        let mut journal =
-            Journal { log, waits: vec![], epoch: replica.epoch(), votes, begun: noted, noted, size: 0, reserved: 0, tells_lives: false };
+        let mut journal = Journal {
+            log,
+            waits: vec![],
+            epoch: replica.epoch(),
+            votes,
+            begun: noted,
+            noted,
+            size: 0,
+            reserved: 0,
+            votes_from: None,
+            tells_lives: false,
+        };
         let Journal { log, votes, .. } = &mut journal;
         votes.retain(|slot, _| *slot >= noted);
         votes.iter().for_each(|(slot, kept)| put_vote(log, *slot, kept));
@@ -146,12 +158,15 @@ impl Journal {
     /// What is to be written now, if somebody waits for it.
     pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
-        urgent.then(|| self.seal(replica))
+        // Without it a restart before the first vote would count as the loss of the disk.
+        let has_place = replica.votes_from() != self.votes_from;
+        (urgent || has_place).then(|| self.seal(replica))
     }
 
     fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {
         self.reserved = replica.applied() + AHEAD;
-        let from = replica.votes_from().unwrap_or(u64::MAX);
+        self.votes_from = replica.votes_from();
+        let from = self.votes_from.unwrap_or(u64::MAX);
         if !self.tells_lives && *replica.incarnations() != Incarnations::default() {
             self.tells_lives = true;
             self.log.put_parts(LIVES, None, &[&replica.incarnations().to_bytes()]);

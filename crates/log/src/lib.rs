@@ -63,10 +63,13 @@
 //! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
 //! | [`replica`] | its part in the log, without I/O |
 //! | `disk`, [`journal`] | what it stores |
+//! | `directory`, `progress` | where the other replicas are, and how far |
 //! | [`admin`] | requests of an operator |
 
 pub mod admin;
 pub mod batch;
+mod config;
+mod directory;
 mod disk;
 pub mod events;
 mod files;
@@ -79,6 +82,7 @@ mod members;
 pub mod planted;
 #[cfg(not(feature = "canaries"))]
 mod planted;
+mod progress;
 pub mod replica;
 mod run;
 pub mod server;
@@ -87,13 +91,17 @@ pub mod snapshot;
 mod stream;
 
 pub use batch::{Batch, MAX_COMMAND};
+pub use config::{Config, Setup, certificate_names};
+pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
-pub use handle::{Config, Entry, Error, Log, MAX_PROPOSAL, Pending, State, Status, Watch};
-pub use machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
+pub use handle::{Entry, Error, Log, MAX_PROPOSAL, Pending, State, Status, Watch};
+pub use heardof_net::{Address, SharedThread};
+pub use machine::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
 pub use members::{Member, Members};
+pub use progress::{Health, Progress, Role};
 pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
-pub use run::{Setup, certificate_names, join, run};
+pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
 
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -106,4 +114,9 @@ pub fn fingerprint() -> u64 {
 /// A number that no other life of a replica has: the system draws the keys of hash maps at random.
 fn new_number() -> u64 {
     RandomState::new().build_hasher().finish()
+}
+
+/// The error `subject: why`.
+fn problem(subject: impl ToString, why: impl ToString) -> heardof_net::NetError {
+    heardof_net::NetError::Cluster { file: subject.to_string(), line: None, problem: why.to_string() }
 }

@@ -6,6 +6,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 /// A state as it was, which appends itself as [`StateMachine::snapshot`] does, perhaps in another thread.
 pub type Frozen = Box<dyn FnOnce(&mut Vec<u8>) + Send>;
 
+/// A state as it was, which computes its digest in another thread.
+pub type FrozenDigest = Box<dyn FnOnce() -> u64 + Send + Sync>;
+
 /// Takes the next bytes of a snapshot; false: no more are needed.
 pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
@@ -49,6 +52,15 @@ pub trait StateMachine {
     /// replicated state.
     fn appeared(&mut self, _listens: bool) -> Vec<Vec<u8>> {
         vec![]
+    }
+    /// The version of this program. Replicas report others of another version, and compare no digests with them.
+    fn program_version(&self) -> u32 {
+        0
+    }
+    /// The state of now, for a digest that replicas compare. Equal states must have equal digests, also after a snapshot was restored. `None`: states
+    /// are not compared.
+    fn digest(&self) -> Option<FrozenDigest> {
+        None
     }
     /// Appends the whole state.
     fn snapshot(&self, out: &mut Vec<u8>);

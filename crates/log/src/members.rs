@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 /// A replica, as others reach it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Member {
-    /// Where it speaks with the others. No two replicas, and no two lives of one that has lost its disk, have the same.
+    /// Its [identity](crate::identity): its peer address, unless it has a name or has moved. No two replicas have the same.
     pub peer: SocketAddr,
     /// Where it lets clients in.
     pub door: SocketAddr,

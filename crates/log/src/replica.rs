@@ -34,9 +34,11 @@
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
 //! | `membership` | which replicas there are, and how that changes |
 //! | `clock` | the time of the log |
+//! | `checkpoints` | the slots at which replicas compare their states |
 
 mod answers;
 mod catch_up;
+mod checkpoints;
 mod clock;
 mod commands;
 mod forwarding;
@@ -59,6 +61,7 @@ pub use voting::Begun;
 
 use answers::Answers;
 use catch_up::CatchUp;
+use checkpoints::Checkpoints;
 use clock::Clock;
 use commands::Commands;
 use forwarding::Forwarded;
@@ -117,6 +120,7 @@ pub struct Replica<S> {
     catch_up: CatchUp,
     membership: Membership,
     clock: Clock,
+    checkpoints: Checkpoints,
     /// Memory for records that are put together, used again and again.
     scratch: Vec<u8>,
 }
@@ -154,6 +158,7 @@ impl<S: StateMachine> Replica<S> {
             catch_up: CatchUp::default(),
             membership: Membership { n, ..Membership::default() },
             clock: Clock::default(),
+            checkpoints: Checkpoints::default(),
             scratch: vec![],
         }
     }
@@ -172,6 +177,17 @@ impl<S: StateMachine> Replica<S> {
     #[inline]
     pub fn is_member(&self) -> bool {
         self.recovery.participation.includes(self.applied) && self.knows_epoch()
+    }
+
+    /// Whether it follows the log without a vote. Its process id is the one after those of the members.
+    pub(crate) fn is_learner(&self) -> bool {
+        self.me.index() == self.membership.n
+    }
+
+    /// Whether it is a member, or a learner that has caught up since its start.
+    #[inline]
+    pub(crate) fn knows_log(&self) -> bool {
+        self.is_member() || self.is_learner() && self.knows_epoch() && !self.commands.on_hold
     }
 
     /// The state as far as it is applied here.
@@ -273,7 +289,9 @@ impl<S: StateMachine> Replica<S> {
             self.leadership.begin_epoch(self.applied);
             return self.log.push(batch.bytes());
         }
+        let before = self.clock.log;
         if self.clock.applies(batch.time()) {
+            self.checkpoints.pass(slot, (before, batch.time()), &self.machine);
             self.machine.time(batch.time());
             if batch.origin() == self.incarnation {
                 self.clock.is_in_log();

@@ -1,66 +1,24 @@
 //! The life of a replica: its start, one server for each epoch, its end.
 
-use crate::{Event, Incarnations, Member, Members, Protocol, Server, StateMachine, admin, new_number, server};
+use crate::admin::{Access, Admin};
+use crate::directory::{Directory, holder};
+use crate::server::Parts;
+use crate::{
+    Config, Disk, Event, Incarnations, Location, Members, Protocol, Replica, Server, Setup, StateMachine, new_number, problem, server,
+};
 use heardof_core::Pid;
-use heardof_net::{Cluster, NetError, Served, TransportKind};
+use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind};
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::time::Duration;
 
-/// A replica and the others.
-#[derive(Clone, Debug)]
-pub struct Setup {
-    /// Which of them this is.
-    pub me: usize,
-    /// Where they speak with each other.
-    pub peers: Vec<SocketAddr>,
-    /// Where they let clients in.
-    pub doors: Vec<SocketAddr>,
-    /// How long a silent leader is waited for.
-    pub timeout: Duration,
-    /// The folder in which this replica keeps what it must not forget. `None`: its memory has to do, and what all lose at once is lost.
-    pub storage: Option<PathBuf>,
-    /// What replicas say to each other at the clients' addresses, so that no client can pass for one; empty: nothing. Not for the addresses of peers:
-    /// nobody else may reach those, unless connections are secured.
-    pub secret: String,
-    /// The folder with the certificate of this replica, by [`certificate_names`], and that of the authority. All connections are secured then: replicas
-    /// show each other their certificates, clients see them and need none.
-    pub certificates: Option<PathBuf>,
-    /// Whether the replica is to end. It answers what it has taken, and has another one lead before.
-    pub ends: fn() -> bool,
-    /// Is told what happens.
-    pub tell: fn(&Event),
-}
-
-impl Setup {
-    /// Fifty milliseconds.
-    pub const TIMEOUT: Duration = Duration::from_millis(50);
-
-    /// Replica `me` of those that speak with each other at `peers`, and let clients in at `doors`: in memory, in a private network, until it is killed.
-    pub fn new(me: usize, peers: Vec<SocketAddr>, doors: Vec<SocketAddr>) -> Setup {
-        let (timeout, secret) = (Setup::TIMEOUT, String::new());
-        Setup { me, peers, doors, timeout, storage: None, secret, certificates: None, ends: || false, tell: |_| () }
-    }
-
-    /// The cluster of these replicas.
-    fn cluster(&self, members: &Members) -> Result<Cluster, NetError> {
-        let mut cluster = Cluster::parse("set-up", &members.cluster_file(self.timeout))?;
-        if let Some(folder) = &self.certificates {
-            (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
-            cluster.holders =
-                members.list.iter().flat_map(|member| certificate_names(member.peer, member.door).into_iter().next()).collect();
-        }
-        Ok(cluster)
-    }
-}
-
-/// What the certificate of a replica is for. The first name is who it is: its place among the others may change, its address does not. Clients insist on
-/// the address at which they have called, or that of this machine.
-pub fn certificate_names(peer: SocketAddr, door: SocketAddr) -> Vec<String> {
-    let name = peer.to_string().replace(['.', ':'], "-").replace(['[', ']'], "");
-    let mut names = vec![format!("replica-{name}.heardof-store"), door.ip().to_string(), peer.ip().to_string(), "localhost".into()];
-    names.dedup();
-    names
+/// How a replica gets its place.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Start {
+    /// It is one of the configured replicas, or of those that its folder knows.
+    Member,
+    /// It is added to running replicas, one of which has this client address. It needs a folder.
+    Join(Address),
+    /// It follows those replicas without a vote, and has no folder.
+    Learner(Address),
 }
 
 /// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the others, or [asked to end](Setup::ends).
@@ -111,7 +69,7 @@ pub fn certificate_names(peer: SocketAddr, door: SocketAddr) -> Vec<String> {
 /// # Errors
 /// Those of the environment, such as a port in use, and of a set-up that makes no sense.
 pub fn run<S: StateMachine, F: Protocol>(setup: &Setup, machine: S, protocol: F) -> Result<Served, NetError> {
-    take_part(setup, &Members::first(&setup.peers, &setup.doors), false, (machine, protocol))
+    run_as(&setup.into(), &Start::Member, machine, protocol)
 }
 
 /// Joins the replicas of which one lets clients in at `door`, and then does the same as [`run`]. `setup` knows of no other replica than this one, and
@@ -120,45 +78,152 @@ pub fn run<S: StateMachine, F: Protocol>(setup: &Setup, machine: S, protocol: F)
 /// # Errors
 /// As for [`run`]; also if nobody is there, or does not let it in.
 pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, door: SocketAddr, machine: S, protocol: F) -> Result<Served, NetError> {
-    let own = Member { peer: setup.peers[setup.me], door: setup.doors[setup.me], life: new_number() };
-    let access = admin::Access::of(&setup.secret, setup.certificates.as_deref())?;
-    let members = admin::join(&access, door, own).map_err(NetError::Network)?;
-    take_part(setup, &members, members.list.contains(&own), (machine, protocol))
+    run_as(&setup.into(), &Start::Join(door.into()), machine, protocol)
 }
 
-/// `is_new`: it has joined in this life.
-fn take_part<S: StateMachine, F: Protocol>(
-    setup: &Setup,
-    members: &Members,
-    is_new: bool,
-    (machine, protocol): (S, F),
-) -> Result<Served, NetError> {
-    let own = setup.peers[setup.me];
-    let place = |members: &Members| members.place(own).map(Pid::new);
-    let me = place(members).unwrap_or(Pid::new(0));
-    let (mut disk, replica) = server::open(me, members.list.len(), new_number(), (own, setup.storage.as_deref()), machine)?;
-    let has_past = !replica.members().list.is_empty();
-    let (mut replica, mut members) = replica.rejoin(members, own);
-    if is_new && !has_past {
-        replica.begin_log(Incarnations::default());
+/// The same as [`run`] and [`join`], with all settings.
+///
+/// # Errors
+/// As for those; also if the state of this replica differs from that of a majority.
+pub fn run_as<S: StateMachine, F: Protocol>(config: &Config, start: &Start, machine: S, protocol: F) -> Result<Served, NetError> {
+    let admission = Admission::ask(config, start)?;
+    Scheduler::block_on(async |scheduler| admission.run(&scheduler, config, machine, protocol).await)
+}
+
+/// Makes the replica in a folder the only member, after most others are lost for good. Commands that only those had stored are lost with
+/// them. No replica may run meanwhile. Returns how many slots the folder had.
+///
+/// # Errors
+/// If the folder has no log of this replica, is in use, or cannot be written.
+pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
+    let own = Admission::ask(config, &Start::Member)?.own;
+    let empty = || problem(own.name(), "expected a storage folder with a log to recover, found none");
+    let folder = config.storage.as_deref().filter(|folder| Disk::exists(folder)).ok_or_else(empty)?;
+    let (disk, mut replica) = server::open(Pid::new(0), 1, new_number(), (own.identity(), Some(folder)), machine)?;
+    let kept = replica.go_on_alone(own.member(0));
+    disk.filter(|_| kept > 0).ok_or_else(empty)?.replace(&mut replica).map(|()| kept)
+}
+
+/// What a replica knows of its cluster before it opens its folder.
+pub(crate) struct Admission {
+    own: Location,
+    members: Members,
+    /// The locations in the configuration, and those that a running replica has reported.
+    given: Vec<Location>,
+    reported: Vec<Location>,
+    standing: Standing,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// An earlier incarnation may have voted.
+    Member,
+    /// It has become a member in this incarnation.
+    Joined,
+    Learner,
+}
+
+impl Admission {
+    /// Asks running replicas, if it is to start that way, which blocks.
+    pub(crate) fn ask(config: &Config, start: &Start) -> Result<Admission, NetError> {
+        let given = config.locations().map_err(|why| problem("configuration", why))?;
+        let own = given[config.me].clone();
+        let (Start::Join(address) | Start::Learner(address)) = start else {
+            let members = Members { epoch: 0, list: given.iter().map(|location| location.member(0)).collect() };
+            return Ok(Admission { own, members, given, reported: vec![], standing: Standing::Member });
+        };
+        let admin = Admin::new(&Access::of(&config.secret, config.certificates.as_deref())?, address.clone());
+        let failed = |error| problem(address, error);
+        let reported = admin.progress().map_err(failed)?.into_iter().filter_map(|replica| replica.location).collect();
+        let (members, standing) = if let Start::Join(_) = start {
+            let member = own.member(new_number());
+            let members = admin.add(member).map_err(failed)?;
+            let standing = if members.list.contains(&member) { Standing::Joined } else { Standing::Member };
+            (members, standing)
+        } else {
+            let members = admin.members().map_err(failed)?;
+            if members.list.is_empty() {
+                return Err(problem(address, "this replica has just joined, and does not know the members yet"));
+            }
+            if config.storage.is_some() || members.place(own.identity()).is_some() {
+                return Err(problem(own.name(), "expected a learner without a storage folder, and with a name that no member has"));
+            }
+            (members, Standing::Learner)
+        };
+        Ok(Admission { own, members, given, reported, standing })
     }
-    if let Some(disk) = &mut disk {
-        disk.begin(&mut replica)?;
+
+    /// The process id of this replica among these members.
+    fn place(&self, members: &Members) -> Option<Pid> {
+        let place = members.place(self.own.identity());
+        if self.standing == Standing::Learner { place.is_none().then_some(members.list.len()) } else { place }.map(Pid::new)
     }
-    let (mut kept, mut served) = (Some((replica, disk, protocol)), None);
-    while let (Some(me), Some((replica, disk, protocol))) = (place(&members), kept.take()) {
-        let (ended, (replica, disk, protocol)) = Server::run(&setup.cluster(&members)?, me, (&members, setup), (replica, disk, protocol))?;
-        served = Some(ended);
-        if !replica.has_left_epoch() {
-            break;
+
+    /// The replica with what its folder has, and the members with which it goes on.
+    fn open<S: StateMachine, F>(&self, config: &Config, machine: S, protocol: F) -> Result<(Parts<S, F>, Members), NetError> {
+        let (me, n, own) = (self.place(&self.members).unwrap_or(Pid::new(0)), self.members.list.len(), self.own.identity());
+        if self.standing == Standing::Learner {
+            let mut replica = Replica::restarted(me, n, new_number(), machine).in_epoch(&self.members);
+            replica.hold(true);
+            return Ok(((replica, None, protocol), self.members.clone()));
         }
-        members = replica.members().clone();
-        (setup.tell)(
-            &Event::info("members").with("slot", replica.applied()).with("epoch", members.epoch).with("replicas", members.list.len()),
-        );
-        if let Some(me) = place(&members) {
-            kept = Some((replica.next_epoch(me, new_number()), disk, protocol));
+        let (mut disk, replica) = server::open(me, n, new_number(), (own, config.storage.as_deref()), machine)?;
+        let has_past = !replica.members().list.is_empty();
+        let (mut replica, members) = replica.rejoin(&self.members, own);
+        if self.standing == Standing::Joined && !has_past {
+            replica.begin_log(Incarnations::default());
+        }
+        if let Some(disk) = &mut disk {
+            disk.begin(&mut replica)?;
+        }
+        Ok(((replica, disk, protocol), members))
+    }
+
+    fn directory(&self, config: &Config) -> Result<Directory, NetError> {
+        let mut directory = Directory::open(config.storage.as_deref(), self.given.clone())?;
+        self.reported.iter().chain([&self.own]).for_each(|location| _ = directory.learn(location));
+        // A replica starts on a full disk, too.
+        if let Err(error) = directory.store() {
+            (config.on_event)(&Event::warn("address").with("why", error));
+        }
+        Ok(directory)
+    }
+
+    /// Runs one server after the other, until the replica is removed or asked to end.
+    pub(crate) async fn run<S: StateMachine, F: Protocol>(
+        &self,
+        scheduler: &Scheduler,
+        config: &Config,
+        machine: S,
+        protocol: F,
+    ) -> Result<Served, NetError> {
+        let (mut parts, mut members) = self.open(config, machine, protocol)?;
+        let mut me = self.place(&members).ok_or_else(|| problem(self.own.name(), "it has been removed from the replicas"))?;
+        let mut directory = self.directory(config)?;
+        loop {
+            members.list.extend((self.standing == Standing::Learner).then(|| self.own.member(0)));
+            let mut cluster = cluster(config, &members)?;
+            let mut server = Server::new(me, members, config, directory, parts);
+            cluster.endpoints = server.peer_endpoints();
+            let served = server.serve(scheduler, &cluster).await?;
+            let ((replica, disk, protocol), learned) = server.into_parts();
+            if !replica.has_left_epoch() {
+                return Ok(served);
+            }
+            members = replica.members().clone();
+            let event = Event::info("members").with("slot", replica.applied());
+            (config.on_event)(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
+            let Some(next) = self.place(&members) else { return Ok(served) };
+            (me, directory, parts) = (next, learned, (replica.next_epoch(next, new_number()), disk, protocol));
         }
     }
-    served.ok_or_else(|| NetError::Network(std::io::Error::other(format!("{own} has been removed from the replicas"))))
+}
+
+fn cluster(config: &Config, members: &Members) -> Result<Cluster, NetError> {
+    let mut cluster = Cluster::parse("set-up", &members.cluster_file(config.timeout))?;
+    if let Some(folder) = &config.certificates {
+        (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
+        cluster.holders = members.list.iter().map(|member| holder(member.peer)).collect();
+    }
+    Ok(cluster)
 }

@@ -19,13 +19,16 @@
 //! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
 //! | `startup` | asks whether an earlier incarnation of a replica without a disk may have voted |
 //! | `membership`, `versions` | which replicas there are, and which commands all of them know |
+//! | `heartbeats`, `comparison` | how far the others are and where; whether they have the same state |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
 mod catch_up;
+mod comparison;
 mod connections;
 mod embedded;
 mod events;
 mod handle;
+mod heartbeats;
 mod membership;
 mod messages;
 mod peers;
@@ -38,11 +41,13 @@ mod versions;
 mod waiting;
 
 use catch_up::CatchUp;
+use comparison::Comparison;
 use connections::{Connection, Connections, WAITING, session_of};
 use embedded::Sessions;
 pub use embedded::{Embedded, Requests};
 use events::Events;
 use handle::{Calls, Handle, ServerState};
+use heartbeats::Heartbeats;
 pub use messages::is_equal;
 pub(crate) use messages::{frame, hello, kind};
 use peers::Peers;
@@ -54,18 +59,21 @@ use versions::Versions;
 use waiting::Waiting;
 pub use waiting::{Wait, Wake};
 
-use crate::Setup;
 use crate::batch::{Batch, MAX_COMMAND};
+use crate::directory::Directory;
 use crate::disk::Disk;
 use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::members::Members;
 use crate::replica::{Replica, VOTES, WINDOW};
+use crate::{Config, Setup};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_net::clients::MOST_UNUSED;
-use heardof_net::{ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, ServeOptions, Served, Service, serve};
+use heardof_net::{
+    ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, Service, serve_on,
+};
 use heardof_node::storage::Owner;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::net::SocketAddr;
@@ -89,7 +97,7 @@ pub(crate) fn open<S: StateMachine>(
         replica.hold(n > 1);
         return Ok((None, replica));
     };
-    // Its address stays the same: its place changes with the others.
+    // Its identity stays the same: its place changes with the others.
     let owner = Owner { cluster: digest_bytes(own.to_string().as_bytes()), fingerprint: crate::fingerprint(), process: Pid::new(0) };
     let mut replica = Replica::new(me, n, incarnation, machine);
     let (disk, past) = Disk::open_with(folder, owner, &mut replica)?;
@@ -104,11 +112,13 @@ pub struct Server<S, F: Protocol> {
     disk: Option<Disk>,
     protocol: F,
     me: Pid,
-    /// The replicas of this epoch.
+    /// The replicas of this epoch. A learner has added itself at the end.
     members: Members,
     connections: Connections<F::Connection>,
     waiting: Waiting,
     peers: Peers,
+    heartbeats: Heartbeats,
+    comparison: Comparison,
     versions: Versions,
     outgoing: Outgoing,
     catch_up: CatchUp,
@@ -135,48 +145,72 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         cluster: &Cluster,
         me: Pid,
         (members, setup): (&Members, &Setup),
-        (replica, disk, protocol): Parts<S, F>,
+        parts: Parts<S, F>,
     ) -> Result<(Served, Parts<S, F>), NetError> {
+        let config = Config { timeout: cluster.round_timeout, ..Config::from(setup) };
+        let mut server = Server::new(me, members.clone(), &config, Directory::default(), parts);
+        let served = Scheduler::block_on(async |scheduler| server.serve(&scheduler, cluster).await)?;
+        Ok((served, server.into_parts().0))
+    }
+
+    /// Runs the server until it is to end, or the replicas change.
+    pub(crate) async fn serve(&mut self, scheduler: &Scheduler, cluster: &Cluster) -> Result<Served, NetError> {
         let options = ServeOptions {
-            clients: Some(members.list[me.index()].door),
             linger: SHORTEST_SLEEP,
-            votes: if disk.is_some() { VOTES } else { 0 },
+            votes: if self.disk.is_some() { VOTES } else { 0 },
             // Replicas that come from the last epoch are connected soon; one that has joined may take longer.
-            gather: if members.epoch == 0 { Duration::from_secs(1) } else { cluster.round_timeout },
+            gather: if self.members.epoch == 0 { Duration::from_secs(1) } else { cluster.round_timeout },
             max_instances: 4 * WINDOW as usize,
             max_finished: 4 * WINDOW as usize,
             ..ServeOptions::new(crate::fingerprint())
         };
-        let (startup, n) = (Startup::new(me.index() as u16, replica.incarnation(), cluster.n()), cluster.n());
-        let mut server = Server {
+        let clients = self.peers.list[self.me.index()].endpoints.clients.address();
+        serve_on(scheduler, cluster, self.me, (&options, clients.as_ref()), self).await
+    }
+
+    pub(crate) fn new(
+        me: Pid,
+        members: Members,
+        config: &Config,
+        directory: Directory,
+        (mut replica, disk, protocol): Parts<S, F>,
+    ) -> Self {
+        let n = members.list.len();
+        let startup = Startup::new(me.index() as u16, replica.incarnation(), n);
+        replica.checkpoint_every(config.compare_every);
+        Server {
             replica,
             disk,
             protocol,
             me,
-            members: members.clone(),
             connections: Connections::default(),
             waiting: Waiting::default(),
-            peers: Peers::new(members, &setup.secret, setup.certificates.is_some()),
+            peers: Peers::new(&members, directory, config),
+            members,
+            heartbeats: Heartbeats::new(n),
+            comparison: Comparison::default(),
             versions: Versions::default(),
             outgoing: Outgoing::default(),
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
             startup,
-            shutdown: Shutdown::new(setup.ends),
-            events: Events::new(setup.tell),
+            shutdown: Shutdown::new(config.ends),
+            events: Events::new(config.on_event),
             clock_at: 0,
             // Half a time-out of silence, and one for the phase of the silent leader.
-            patience: cluster.round_timeout / 2,
+            patience: config.timeout / 2,
             now: 0,
-        };
-        let served = serve(cluster, me, &options, &mut server)?;
-        Ok((served, (server.replica, server.disk, server.protocol)))
+        }
+    }
+
+    pub(crate) fn into_parts(self) -> (Parts<S, F>, Directory) {
+        ((self.replica, self.disk, self.protocol), self.peers.directory)
     }
 
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is to be closed.
     fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
-        let Server { replica, protocol, connections, peers, me, disk, shutdown, now, waiting, versions, .. } = self;
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections);
+        let Server { replica, protocol, connections, peers, me, disk, shutdown, now, waiting, versions, heartbeats, .. } = self;
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
         let Connections { all, by_session, held, is_full, out, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
@@ -256,6 +290,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
+        if let Some(slot) = self.comparison.outvoted {
+            return Err(self.diverged(slot));
+        }
         let has_snapshot = self.has_snapshot();
         let Some(disk) = &mut self.disk else { return Ok(false) };
         disk.postpone(has_snapshot);
@@ -283,11 +320,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             }
             FromClient::Gone => {
                 self.connections.all.remove(&client);
-                self.outgoing.streams.is_gone(client);
+                self.outgoing.is_gone(client);
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));
                 if let Some(to) = self.peers.at(client) {
                     self.peers.list[to].link = None;
+                    self.heartbeats.link_is_gone(to);
                     self.link_is_gone(to);
                 }
                 None
@@ -319,10 +357,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         self.update_waiting(clients);
         self.ask_for_versions(clients);
         self.listen_again(clients);
+        self.serve_learners();
+        self.send_heartbeats(clients);
         self.connections.flush(clients);
         self.forward(clients);
         self.ask_for_reads(clients);
-        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) {
+        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) && !self.replica.is_learner() {
             self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
             if self.replica.has_left_epoch() { self.ask_who_has_moved(clients) } else { self.ask_peers(clients) }
         }

@@ -353,10 +353,12 @@ mod tests {
     #[test]
     fn a_state_arrives_whole_while_it_is_written() {
         let plain: Replica<Plain> = replica(300, |slot| vec![slot as u8; 20_000]);
+        let mut whole = Replica::new(Pid::new(1), 3, 2, Plain::default());
+        whole.restore(&plain.snapshot()).expect("a snapshot");
         for breaks in [usize::MAX, 100, 7] {
             let arrived = arrives(&plain, breaks, None).expect("a state");
             assert!(arrived.machine() == plain.machine() && arrived.applied() == 300, "the connection ends after {breaks} parts");
-            assert!(arrived.snapshot() == plain.snapshot(), "with the sessions");
+            assert!(arrived.snapshot() == whole.snapshot(), "with the sessions");
         }
         let empty = arrives(&replica::<Plain>(1, |_| vec![]), 1, None).expect("a state");
         assert_eq!((empty.applied(), empty.machine().0.len()), (1, 0));

@@ -2,8 +2,10 @@
 
 mod cluster;
 mod commands;
+mod divergence;
 mod log;
 mod members;
+mod sharing;
 mod versions;
 mod volatile;
 mod world;

@@ -1,11 +1,11 @@
 //! Replicas that come, go, and come back with what they have on their disks.
 
 use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::admin::{Access, members, remove};
+use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
 use std::path::{Path, PathBuf};
 
-fn folder(name: &str) -> PathBuf {
+pub fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     // It is there only if the test ran before.
     let _ = std::fs::remove_dir_all(&folder);
@@ -46,17 +46,33 @@ fn handles_outlive_changes_of_the_replicas() {
     let disk = |k: usize, config: Config| Config { storage: Some(folder.join(k.to_string())), ..config };
     let all: Vec<Config> = configs(3).into_iter().enumerate().map(|(k, config)| disk(k, config)).collect();
     let logs = open(&all);
-    let access = Access::of("", None).expect("there is nothing to read");
-    let door = all[0].client_addresses[1];
+    let address = all[0].client_addresses[1].clone();
+    let admin = Admin::new(&Access::default(), address.clone());
+    let learner: Log<Counters> = Log::follow(configs(1).remove(0), address.clone()).wait().expect("it follows");
     std::thread::scope(|scope| {
-        let loads: Vec<_> =
-            logs[1..].iter().map(|log| scope.spawn(move || (0..400).filter(|_| add(log, "load", 1).is_ok()).count())).collect();
+        let loads: Vec<_> = logs[1..]
+            .iter()
+            .chain([&learner])
+            .map(|log| scope.spawn(move || (0..400).filter(|_| add(log, "load", 1).is_ok()).count()))
+            .collect();
         let fourth = disk(3, configs(1).remove(0));
-        let joined: Log<Counters> = Log::join(fourth, door).wait().expect("it is let in");
-        remove(&access, door, all[0].peer_addresses[0]).expect("it is removed");
+        let joined: Log<Counters> = Log::join(fourth, address).wait().expect("it is let in");
+        admin.remove(&all[0].peer_addresses[0].to_string()).expect("it is removed");
         let done: usize = loads.into_iter().map(|load| load.join().expect("it ends")).sum();
-        assert_eq!(done, 800, "each command is answered, whoever the replicas are");
-        assert_eq!(joined.read(|state| state.counts["load"]).wait(), Ok(800), "and executed once");
+        assert_eq!(done, 1200, "each command is answered, whoever the replicas are");
+        assert_eq!(joined.read(|state| state.counts["load"]).wait(), Ok(1200), "and executed once");
     });
-    assert_eq!(members(&access, door).expect("it answers").list.len(), 3);
+    assert_eq!(admin.members().expect("it answers").list.len(), 3);
+}
+
+#[test]
+fn a_log_goes_on_from_one_folder() {
+    let folder = folder("recovered");
+    let configs: Vec<Config> =
+        configs(2).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect();
+    let logs = open(&configs);
+    assert_eq!(add(&logs[0], "a", 7), Ok(7));
+    logs.iter().rev().for_each(|log| log.close().wait().expect("it ends"));
+    Log::recover(&configs[1], Counters::default()).expect("it has a log");
+    assert_eq!(add(&open(&configs[1..])[0], "a", 1), Ok(8));
 }

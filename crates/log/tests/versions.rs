@@ -1,8 +1,9 @@
 //! Replicas of programs that understand different versions of the commands.
 
 use crate::cluster::configs;
-use heardof_log::{Config, Entry, Error, Log, Pending, State};
+use heardof_log::{Config, Entry, Error, Event, Log, Pending, State};
 use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A sum, in a program that understands commands up to version `V`.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -40,4 +41,19 @@ fn an_old_program_ends_rather_than_guess() {
     };
     assert!(matches!(&refused, Error::Failed(why) if why.contains("version 2")), "{refused:?}");
     assert_eq!(new[1].propose(1).wait(), Ok((4, 1)), "two of three go on");
+}
+
+#[test]
+fn a_rolling_upgrade_loses_nothing_and_is_reported() {
+    static IS_REPORTED: AtomicBool = AtomicBool::new(false);
+    let on_event = |event: &Event| _ = IS_REPORTED.fetch_or(event.event == "other_version", Ordering::Relaxed);
+    let configs = configs(3);
+    let old = [0, 1, 2].map(|me| Log::<Sum<1>>::open(configs[me].clone())).map(|log| log.wait().expect("it takes part"));
+    let mut new: Vec<Log<Sum<2>>> = vec![];
+    for (step, propose_as) in [1, 1, 1, 2, 2, 2].into_iter().enumerate() {
+        old.get(step).map_or_else(|| new[step - 3].close(), Log::close).wait().expect("it ends");
+        new.push(Log::open(Config { propose_as: Some(propose_as), on_event, ..configs[step % 3].clone() }).wait().expect("it is back"));
+        assert_eq!(new[step].propose(1).wait(), Ok((step as u64 + 1, propose_as)));
+    }
+    assert!(IS_REPORTED.load(Ordering::Relaxed));
 }

@@ -2,9 +2,9 @@
 
 use crate::lines::Lines;
 use crate::{Resp, Store, config};
-use heardof_log::{Event, Setup, admin, certificate_names, events};
+use heardof_log::admin::{Access, Admin};
+use heardof_log::{Address, Config, Event, Location, Progress, Role, Start, events};
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,21 +17,27 @@ One replica of a key-value store: any Redis client can use any replica.
 Usage: heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOLDER] [--timeout MILLISECONDS]
        heardof-store --config FILE [--id NUMBER] ..
        heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS --storage FOLDER [--timeout MILLISECONDS]
-       heardof-store --members ADDRESS [--remove ADDRESS]
+       heardof-store --follow ADDRESS --peers ADDRESS --clients ADDRESS
+       heardof-store --members ADDRESS [--remove NAME]
+       heardof-store --recover FOLDER --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..
 
   --id           which of the replicas this is, from 0
-  --peers        where the replicas speak with each other
+  --peers        where the replicas reach each other: HOST:PORT, or NAME=HOST:PORT for one that may move.
+                 A replica without a name is named by its address, so OLD=NEW moves it
   --clients      where they let clients in
   --storage      the folder in which this replica keeps what it must not forget
   --config       a file that says all this; what is on the command line, too, counts
   --join         become one more replica; one that is there lets clients in at this address, and the other addresses are those of the new one
-  --members      say who the replicas are, as the one knows that lets clients in there
-  --remove       remove the replica that speaks with the others there; it ends
+  --follow       the same as a learner, which serves clients, does not vote and has no folder
+  --members      list the replicas and how far each is behind, as the one with this client address sees them
+  --remove       remove the replica of this name; it ends
+  --recover      after most disks are lost: make the stopped replica in this folder the only member. Its missing writes are lost
   --password     a file with the password that clients have to say (AUTH), and replicas to each other
   --certificates a folder with certificates: all connections are secured (TLS 1.3)
   --certify      make certificates for these replicas, and an authority for them if the folder has none
   --timeout      how long a silent leader is waited for [default: 50]
+  --compare      how often the replicas compare their states, in seconds; 0: never [default: 300]
 
 Example, each in a terminal of its own:
   heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382
@@ -42,7 +48,7 @@ Example, each in a terminal of its own:
 Every replica has the whole state in memory. With --storage a command is answered once it is on the disks of a majority, and all replicas may stop at once.
 Without, one that has stopped learns the state from the others: at least half of them must be there.
 SIGTERM and SIGINT end a replica: it answers what it has taken, and another one leads. What happens is written line by line, for people and programs.
-Exit codes: 2 usage or environment";
+Exit codes: 2 usage, environment, or a state that differs from that of the others";
 
 /// Somebody has asked the program to end.
 static ENDS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
@@ -70,7 +76,7 @@ struct Given(BTreeMap<String, String>);
 
 impl Given {
     fn read(words: &[String]) -> Result<Given, String> {
-        const NAMES: [&str; 12] = [
+        const NAMES: [&str; 15] = [
             "--id",
             "--peers",
             "--clients",
@@ -83,6 +89,9 @@ impl Given {
             "--certificates",
             "--certify",
             "--timeout",
+            "--follow",
+            "--recover",
+            "--compare",
         ];
         let mut said = BTreeMap::new();
         for pair in words.chunks(2) {
@@ -105,17 +114,43 @@ impl Given {
         self.get(name).ok_or(format!("{name} is missing; --help shows an example"))
     }
 
-    fn addresses(&self, name: &str) -> Result<Vec<SocketAddr>, String> {
-        self.needed(name)?.split(',').map(|a| address(name, a)).collect()
+    fn address(&self, name: &str) -> Result<Option<Address>, String> {
+        self.get(name).map(|address| address.parse().map_err(|why| format!("{name} {why}"))).transpose()
     }
 
-    /// The replicas: where they speak with each other, and where they let clients in.
-    fn replicas(&self) -> Result<(Vec<SocketAddr>, Vec<SocketAddr>), String> {
-        let (peers, doors) = (self.addresses("--peers")?, self.addresses("--clients")?);
-        if peers.len() != doors.len() {
-            return Err(format!("--clients: expected {} addresses, as many as --peers, found {}", peers.len(), doors.len()));
-        }
-        Ok((peers, doors))
+    fn number(&self, name: &str, unit: &str) -> Result<Option<u64>, String> {
+        self.get(name).map(|number| number.parse().map_err(|_| format!("{name} {number}: expected {unit}"))).transpose()
+    }
+
+    /// The replicas, of which this is the first.
+    fn replicas(&self) -> Result<Config, String> {
+        Config::parse(0, self.needed("--peers")?, self.needed("--clients")?).map_err(|why| format!("--peers, --clients: {why}"))
+    }
+
+    /// This replica, and how it starts.
+    fn replica(&self) -> Result<(Config, Start), String> {
+        let replicas = self.replicas()?;
+        let (n, has_disk) = (replicas.peer_addresses.len(), self.get("--storage").is_some());
+        let start = match (self.address("--join")?, self.address("--follow")?) {
+            (None, None) => Start::Member,
+            (Some(address), None) if n == 1 && has_disk => Start::Join(address),
+            (None, Some(address)) if n == 1 && !has_disk => Start::Learner(address),
+            (Some(_), None) => return Err("--join: expected one address for --peers and --clients each, and --storage".into()),
+            _ => return Err("--follow: expected one address for --peers and --clients each, and neither --storage nor --join".into()),
+        };
+        let id = if start == Start::Member { self.needed("--id")? } else { "0" };
+        let config = Config {
+            me: id.parse().ok().filter(|me| *me < n).ok_or(format!("--id {id}: expected 0 to {}", n - 1))?,
+            timeout: self.number("--timeout", "milliseconds")?.map_or(replicas.timeout, Duration::from_millis),
+            compare_every: self.number("--compare", "seconds")?.map_or(replicas.compare_every, Duration::from_secs),
+            storage: self.get("--storage").map(Into::into),
+            secret: self.password()?,
+            certificates: self.get("--certificates").map(Into::into),
+            ends: || ENDS.load(Ordering::Relaxed),
+            on_event,
+            ..replicas
+        };
+        Ok((config, start))
     }
 
     fn password(&self) -> Result<String, String> {
@@ -128,57 +163,55 @@ impl Given {
     }
 }
 
-fn address(name: &str, a: &str) -> Result<SocketAddr, String> {
-    a.parse().map_err(|_| format!("{name} {a}: expected an address such as 127.0.0.1:7100"))
+fn run(given: &Given) -> Result<(), String> {
+    if let Some(folder) = given.get("--certify") {
+        return certify(given, folder);
+    }
+    if let Some(address) = given.address("--members")? {
+        let access = Access::of(&given.password()?, given.get("--certificates").map(Path::new)).map_err(|error| error.to_string())?;
+        return members(&Admin::new(&access, address.clone()), given.get("--remove")).map_err(|error| format!("{address}: {error}"));
+    }
+    let (config, start) = given.replica()?;
+    let Some(folder) = given.get("--recover") else { return serve(&config, &start) };
+    let slots =
+        heardof_log::recover(&Config { storage: Some(folder.into()), ..config }, Store::default()).map_err(|error| error.to_string())?;
+    println!("{folder}: recovered up to slot {slots}. This replica is the only member now: start it, then add others with --join");
+    Ok(())
 }
 
-fn run(given: &Given) -> Result<(), String> {
-    let secret = given.password()?;
-    let certificates = given.get("--certificates").map(Into::into);
-    if let Some(folder) = given.get("--certify") {
-        let (peers, doors) = given.replicas()?;
-        let names: Vec<_> = peers.into_iter().zip(doors).map(|(peer, door)| certificate_names(peer, door)).collect();
-        heardof_net::issue_certificates(Path::new(folder), &names).map_err(|error| error.to_string())?;
-        names.iter().flat_map(|names| names.first()?.split('.').next()).for_each(|name| println!("{folder}/{name}.pem"));
-        return Ok(());
+fn certify(given: &Given, folder: &str) -> Result<(), String> {
+    let names: Vec<_> = given.replicas()?.locations()?.iter().map(Location::certificate_names).collect();
+    heardof_net::issue_certificates(Path::new(folder), &names).map_err(|error| error.to_string())?;
+    names.iter().flat_map(|names| names.first()?.split('.').next()).for_each(|name| println!("{folder}/{name}.pem"));
+    Ok(())
+}
+
+/// Prints the members, after one was removed perhaps, and the learners.
+fn members(admin: &Admin, remove: Option<&String>) -> std::io::Result<()> {
+    // First, for the replica that is asked may be the one that goes.
+    let progress = admin.progress()?;
+    let members = remove.map_or_else(|| admin.members(), |name| admin.remove(name))?;
+    let line = |replica: &Progress, life: u64| {
+        let location = replica.location.as_ref().map_or_else(|| format!("{} ?", replica.identity), Location::to_string);
+        format!("{location} {life} {} behind={}", replica.role.name(), replica.behind.map_or("?".into(), |slots| slots.to_string()))
+    };
+    println!("epoch {}", members.epoch);
+    for member in &members.list {
+        let replica = progress.iter().find(|replica| replica.identity == member.peer);
+        println!("{}", replica.map_or_else(|| member.to_string(), |replica| line(replica, member.life)));
     }
-    if let Some(door) = given.get("--members") {
-        let (at, access) = (address("--members", door)?, admin::Access::of(&secret, certificates.as_deref()));
-        let access = access.map_err(|error| error.to_string())?;
-        let members = match given.get("--remove") {
-            Some(peer) => admin::remove(&access, at, address("--remove", peer)?),
-            None => admin::members(&access, at),
-        };
-        print!("{}", members.map_err(|error| format!("{door}: {error}"))?);
-        return Ok(());
-    }
-    let (peers, doors) = given.replicas()?;
-    let joins = given.get("--join").map(|door| address("--join", door)).transpose()?;
-    if joins.is_some() && (peers.len() != 1 || given.get("--storage").is_none()) {
-        return Err("--join: expected one address for --peers and --clients each, and --storage".into());
-    }
-    let id = if joins.is_some() { "0" } else { given.needed("--id")? };
-    let me = id.parse().ok().filter(|me| *me < peers.len()).ok_or(format!("--id {id}: expected 0 to {}", peers.len() - 1))?;
-    let timeout = given.get("--timeout").map_or(Ok(50), |t| t.parse().map_err(|_| format!("--timeout {t}: expected milliseconds")))?;
+    progress.iter().filter(|replica| replica.role == Role::Learner).for_each(|replica| println!("{}", line(replica, 0)));
+    Ok(())
+}
+
+fn serve(config: &Config, start: &Start) -> Result<(), String> {
     for signal in [signal_hook::consts::SIGTERM, signal_hook::consts::SIGINT] {
         signal_hook::flag::register(signal, ENDS.clone()).map_err(|error| format!("the system does not tell of signals: {error}"))?;
     }
-    let setup = Setup {
-        timeout: Duration::from_millis(timeout),
-        storage: given.get("--storage").map(Into::into),
-        secret,
-        certificates,
-        ends: || ENDS.load(Ordering::Relaxed),
-        tell: on_event,
-        ..Setup::new(me, peers, doors)
-    };
-    let starts = Event::info("starts").with("clients", setup.doors[me]).with("peers", setup.peers[me]);
-    on_event(&starts.with("replicas", setup.peers.len()).with("disk", setup.storage.is_some()).with("tls", setup.certificates.is_some()));
-    let protocol = Resp(setup.secret.clone());
-    let served = match joins {
-        Some(door) => heardof_log::join(&setup, door, Store::default(), protocol),
-        None => heardof_log::run(&setup, Store::default(), protocol),
-    };
+    let Config { me, peer_addresses, client_addresses, storage, certificates, secret, .. } = config;
+    let starts = Event::info("starts").with("clients", &client_addresses[*me]).with("peers", &peer_addresses[*me]);
+    on_event(&starts.with("replicas", peer_addresses.len()).with("disk", storage.is_some()).with("tls", certificates.is_some()));
+    let served = heardof_log::run_as(config, start, Store::default(), Resp(secret.clone()));
     if served.is_ok() {
         on_event(&Event::info("ended"));
     }

@@ -209,7 +209,7 @@ impl Resp {
             [] => {}
             // A browser, or whoever looks after the machines: the line is no request of Redis.
             [_, path, version] if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') => {
-                replica.say(figures::page(path, &replica.figures()).as_bytes());
+                replica.say(figures::page(path, &replica.figures(), &replica.health().cloned().unwrap_or_default()).as_bytes());
                 return None;
             }
             [word, said @ ..] if word.eq_ignore_ascii_case(b"AUTH") && matches!(said.len(), 1 | 2) => {

@@ -29,7 +29,7 @@ mod watched;
 
 use crate::resp::{AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, parse};
 use commands::{Group, Kind, find, refusal};
-use heardof_log::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
+use heardof_log::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine};
 use locks::Locks;
 use numbers::{integer, is};
 use parts::Parts;
@@ -263,7 +263,7 @@ impl Store {
         while let Some((mark @ (&UNCHANGED | &UNTOUCHED), rest)) = requests.split_first() {
             let Some((digest, keys)) = rest.split_first_chunk::<8>() else { return out.line("-ERR syntax error") };
             let Parsed::Request(words, length) = parse(keys) else { return out.line("-ERR syntax error") };
-            let now = if *mark == UNCHANGED { Some(self.digest(&words)) } else { self.watched.digest(&words) };
+            let now = if *mark == UNCHANGED { Some(self.digest_keys(&words)) } else { self.watched.digest(&words) };
             if now != Some(u64::from_le_bytes(*digest)) {
                 return out.no_list();
             }
@@ -294,7 +294,7 @@ impl Store {
                 Some((&SAYS, says)) => return out.out.extend_from_slice(says),
                 Some((mark @ (&WATCH | &WATCH_KEYS), keys)) => {
                     let words = if let Parsed::Request(words, _) = parse(keys) { words } else { vec![] };
-                    let digest = if *mark == WATCH { self.digest(&words) } else { self.watched.watch(self.now, &words) };
+                    let digest = if *mark == WATCH { self.digest_keys(&words) } else { self.watched.watch(self.now, &words) };
                     out.out.push(*mark);
                     return out.out.extend_from_slice(&digest.to_le_bytes());
                 }
@@ -370,6 +370,11 @@ impl StateMachine for Store {
         let appeared = self.appeared.0.take().unwrap_or_default();
         self.appeared.0 = listens.then(Vec::new);
         appeared
+    }
+
+    fn digest(&self) -> Option<FrozenDigest> {
+        let frozen = self.frozen();
+        Some(Box::new(move || frozen.digest_data()))
     }
 
     fn snapshot(&self, out: &mut Vec<u8>) {

@@ -13,7 +13,6 @@ use axum::http::StatusCode;
 use axum::routing::{get, post};
 use heardof_log::{Config, Error, Log};
 use state::{Command, Inventory, TooFew};
-use std::net::SocketAddr;
 
 type Answer = Result<String, (StatusCode, String)>;
 
@@ -21,8 +20,7 @@ type Answer = Result<String, (StatusCode, String)>;
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [http, me, peers, clients] = &words[..] else { return Err("expected HTTP-ADDRESS ID PEERS CLIENTS".into()) };
-    let addresses = |list: &str| list.split(',').map(str::parse).collect::<Result<Vec<SocketAddr>, _>>();
-    let log = Log::open(Config::new(me.parse()?, addresses(peers)?, addresses(clients)?)).await?;
+    let log = Log::open(Config::parse(me.parse()?, peers, clients)?).await?;
     let routes = axum::Router::new()
         .route("/{item}", get(count))
         .route("/{item}/add/{count}", post(add))

@@ -166,6 +166,15 @@ impl<S: State> StateMachine for Machine<S> {
         self.head.time = now;
     }
 
+    fn program_version(&self) -> u32 {
+        S::VERSION.into()
+    }
+
+    fn digest(&self) -> Option<crate::FrozenDigest> {
+        let state = self.undo.state().clone();
+        Some(Box::new(move || super::digest::digest(&state)))
+    }
+
     fn snapshot(&self, out: &mut Vec<u8>) {
         self.current().write(&mut |bytes| {
             out.extend_from_slice(bytes);

@@ -115,14 +115,18 @@ impl<S: State> Waiting<S> {
 
 /// The program's side of the replica's loop.
 pub(crate) struct Program<S: State> {
-    pub(crate) queue: Arc<Queue<S>>,
-    pub(crate) requests: Rc<RefCell<Requests<S>>>,
-    pub(crate) version: u16,
+    queue: Arc<Queue<S>>,
+    requests: Rc<RefCell<Requests<S>>>,
+    version: u16,
     /// The first handle was given out.
-    pub(crate) is_open: bool,
+    is_open: bool,
 }
 
 impl<S: State> Program<S> {
+    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, version: u16) -> Program<S> {
+        Program { queue, requests, version, is_open: false }
+    }
+
     /// Takes what handles have put into the queue.
     fn take(&self) {
         let mut waiting = self.queue.waiting();
@@ -136,6 +140,8 @@ impl<S: State> Program<S> {
 
     fn post_status(&mut self, replica: &dyn ReplicaHandle) {
         let figures = replica.figures();
+        let health = replica.health().cloned().unwrap_or_default();
+        let has_started = figures.takes_part || health.is_ready;
         self.queue.board.post(Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -143,8 +149,9 @@ impl<S: State> Program<S> {
             leads: figures.leads,
             replicas: figures.replicas,
             open: figures.open,
+            health,
         });
-        if figures.takes_part && !std::mem::replace(&mut self.is_open, true) {
+        if has_started && !std::mem::replace(&mut self.is_open, true) {
             let opening = self.queue.waiting().opening.take();
             // If nobody wants it, the last handle goes here, and closes the replica.
             opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));

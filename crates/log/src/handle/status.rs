@@ -1,18 +1,18 @@
 //! How a replica is doing.
 
 use super::pending::{Pending, Sender};
-use crate::Error;
+use crate::{Error, Health, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// How a replica is doing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Status {
     /// How many slots of the log it has applied.
     pub applied: u64,
     /// Whether it takes part in decisions. One that has just started asks the others first what it may have forgotten.
     pub takes_part: bool,
-    /// The leader's peer address, as far as this replica knows.
+    /// The leader's [identity](crate::identity), as far as this replica knows.
     pub leader: Option<SocketAddr>,
     /// Whether this replica is the leader.
     pub leads: bool,
@@ -20,13 +20,16 @@ pub struct Status {
     pub replicas: usize,
     /// How many requests of this program the log has taken and not executed.
     pub open: u64,
+    /// Whether it can answer, and how far each replica is behind.
+    pub health: Health,
 }
 
 impl Status {
     /// Whether anything has changed that is not a mere count.
     fn is_as(&self, other: &Status) -> bool {
-        let without_counts = |status: &Status| Status { applied: 0, open: 0, ..*status };
-        without_counts(self) == without_counts(other)
+        let facts = |of: &Status| (of.takes_part, of.leader, of.leads, of.replicas, of.health.is_ready, of.health.differing);
+        let role = |replica: &Progress| (replica.identity, replica.role);
+        facts(self) == facts(other) && self.health.replicas.iter().map(role).eq(other.health.replicas.iter().map(role))
     }
 }
 
@@ -49,7 +52,7 @@ impl Board {
     }
 
     pub(crate) fn status(&self) -> Status {
-        self.posted().status
+        self.posted().status.clone()
     }
 
     pub(crate) fn post(&self, status: Status) {
@@ -58,8 +61,8 @@ impl Board {
         posted.status = status;
         if is_new {
             posted.changes += 1;
-            let changes = posted.changes;
-            posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok((changes, status))));
+            let next = (posted.changes, posted.status.clone());
+            posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok(next.clone())));
         }
     }
 
@@ -111,7 +114,7 @@ impl Watch {
             return Pending::known(Err(why.clone()));
         }
         if posted.changes > self.seen {
-            return Pending::known(Ok((posted.changes, posted.status)));
+            return Pending::known(Ok((posted.changes, posted.status.clone())));
         }
         let (sender, pending) = Pending::new();
         posted.waiting.push(sender);

@@ -11,6 +11,7 @@ use crate::machine::StateMachine;
 use crate::planted::{Bug, planted};
 use heardof_algorithms::SlotVoting;
 use heardof_node::Node;
+use std::ops::Range;
 
 /// Whether other replicas have applied more than this one.
 #[derive(Default)]
@@ -21,9 +22,19 @@ pub(super) struct CatchUp {
     quiet_since: u64,
     /// What was applied when other replicas began to send decisions, since the last turn.
     pub(super) learns_from: Option<u64>,
+    /// Slots that a snapshot has skipped, and that were never open here. There may be too many to go through.
+    skipped: Range<u64>,
 }
 
 impl CatchUp {
+    /// A snapshot takes the replica from one slot to another.
+    pub(super) fn skip(&mut self, from: u64, to: u64) {
+        self.learns_from.get_or_insert(from);
+        if to.saturating_sub(from + WINDOW) > self.skipped.end - self.skipped.start {
+            self.skipped = from + WINDOW..to;
+        }
+    }
+
     #[inline]
     pub(super) fn turn(&mut self, now: u64, patience: u64, has_applied: bool) {
         if has_applied {
@@ -67,7 +78,8 @@ impl<S: StateMachine> Replica<S> {
     /// Ends the instances of slots whose decisions came from other replicas: these speak of them no more, and there would be no place for new ones.
     pub(super) fn abandon_learned(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let Some(from) = self.catch_up.learns_from.take() else { return };
-        for slot in from..self.voting.end.min(self.decisions.end(self.applied)) {
+        let (skipped, end) = (std::mem::take(&mut self.catch_up.skipped), self.voting.end.min(self.decisions.end(self.applied)));
+        for slot in (from..skipped.start.min(end)).chain(skipped.end.max(from)..end) {
             if self.is_decided(slot) && !planted(Bug::PlacesKept) {
                 node.handle_abandon(now, slot, self);
             }

@@ -9,6 +9,7 @@
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
+use crate::members::{Member, Members};
 use crate::planted::{Bug, planted};
 use heardof_algorithms::SlotVoting;
 use heardof_core::process::{Process, Rounds};
@@ -22,6 +23,10 @@ pub(super) const PHASE: u64 = <<SlotVoting<Batch> as Process>::Rounds as Rounds<
 /// After these rounds of a phase a process has something to keep: after the second it may have adopted a proposal. What the others change is
 /// gone when the phase ends, and no process reads a decision (`tests/volatile.rs`).
 pub const VOTES: u8 = 0b0010;
+
+/// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have come further than that disk knows; if one
+/// returns, it has to be behind, and to take the whole state.
+const SKIPPED: (u64, u64) = (1 << 40, 1000);
 
 /// What a process must not forget of a slot.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -176,6 +181,21 @@ impl<S: StateMachine> Replica<S> {
         let last_vote = self.recovery.votes.keys().next_back().map_or(0, |slot| slot + 1);
         self.voting.end = last_vote.max(self.decisions.remembered_end());
         self.advance();
+    }
+
+    /// Makes this replica the only member. Its last votes count as decided: clients may have been answered because of them.
+    /// Returns how many slots of the old log it has.
+    pub(crate) fn go_on_alone(&mut self, own: Member) -> u64 {
+        while let Some(vote) = self.recovery.votes.remove(&self.applied).filter(|vote| vote.epoch == self.membership.epoch) {
+            self.replay([(self.applied, vote.x)].into());
+        }
+        let (kept, epoch) = (self.applied, self.membership.epoch + SKIPPED.1);
+        self.decisions.skip(kept, SKIPPED.0);
+        self.applied += SKIPPED.0;
+        self.recovery = Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
+        self.membership.members = Members { epoch, list: vec![own] };
+        self.leadership.begin_epoch(self.applied);
+        kept
     }
 
     /// Decisions after a gap, for the next journal.

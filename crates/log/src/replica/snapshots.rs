@@ -122,7 +122,7 @@ impl<S: StateMachine> Replica<S> {
         if applied <= self.applied {
             return Some(vec![]);
         }
-        self.catch_up.learns_from.get_or_insert(self.applied);
+        self.catch_up.skip(self.applied, applied);
         self.decisions.skip(self.applied, applied - self.applied);
         (self.applied, self.sessions, self.log, self.clock.log) = (applied, sessions, Log::default(), time);
         self.leadership.set_terms(terms);

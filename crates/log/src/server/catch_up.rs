@@ -3,7 +3,7 @@
 //! The other side is in [`super::serving`].
 
 use super::connections::Connections;
-use super::messages::{frame, kind};
+use super::messages::{FOLLOW, frame, kind};
 use super::serving::free;
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -12,7 +12,6 @@ use crate::machine::StateMachine;
 use crate::snapshot::{Incoming, SnapshotId};
 use crate::stream::StateReceiver;
 use heardof_net::{ClientId, Clients};
-use std::net::SocketAddr;
 
 /// How long a replica that is behind waits for an answer before it asks the next one, in nanoseconds.
 const ASK_AGAIN: u64 = 100_000_000;
@@ -88,6 +87,10 @@ impl CatchUp {
         CatchUp { source, ask_at: 0, is_due: has_others, learns: false, fetch: None, old: OldParts::default() }
     }
 
+    pub(super) fn is_fetching(&self) -> bool {
+        self.fetch.is_some()
+    }
+
     /// Whether the source of the state is about to have something to send.
     pub(super) fn waits(&self) -> bool {
         self.fetch.as_ref().is_some_and(|fetch| !matches!(fetch.coming, Coming::Parts(_)))
@@ -97,7 +100,11 @@ impl CatchUp {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks another replica for the log if this one is behind. Own commands are held back until that is clear.
     pub(super) fn look_whether_behind(&mut self) {
-        if self.now >= self.catch_up.ask_at && self.catch_up.fetch.is_none() && self.replica.is_behind() && self.has_others() {
+        if self.now >= self.catch_up.ask_at
+            && self.catch_up.fetch.is_none()
+            && (self.replica.is_behind() || self.replica.is_learner())
+            && self.has_others()
+        {
             // The replica that was asked before may have stopped.
             self.ask_for_log(self.after(self.catch_up.source));
         }
@@ -116,7 +123,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if std::mem::take(&mut self.catch_up.is_due)
             && let Some(link) = self.lively_link(self.catch_up.source, clients)
         {
-            clients.write(link, |out| frame(out, kind::ASK, &[&self.replica.applied().to_le_bytes(), &[1]]));
+            let how = if self.replica.is_learner() { FOLLOW } else { 1 };
+            clients.write(link, |out| frame(out, kind::ASK, &[&self.replica.applied().to_le_bytes(), &[how]]));
         }
     }
 
@@ -135,7 +143,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !catch_up.learns && catch_up.fetch.is_none() {
             replica.hold(false);
         }
-        catch_up.is_due |= std::mem::take(&mut catch_up.learns);
+        if std::mem::take(&mut catch_up.learns) {
+            (catch_up.source, catch_up.is_due) = (peers.at(from).unwrap_or(catch_up.source), true);
+        }
     }
 
     /// Whether there is, or will soon be, something in memory that is as long as the state.
@@ -178,8 +188,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Some(())
     }
 
-    /// Takes the state as of this slot from the replica that offers it, if it is needed and comes from no other one. Returns the address of that replica, too.
-    fn fetch_from(&mut self, from: ClientId, slot: u64) -> Option<(&mut Fetch, SocketAddr)> {
+    /// Takes the state as of this slot from the replica that offers it, if it is needed and comes from no other one. Returns the name of that replica, too.
+    fn fetch_from(&mut self, from: ClientId, slot: u64) -> Option<(&mut Fetch, String)> {
         let source = self.peers.at(from)?;
         let is_other = self.catch_up.fetch.as_ref().is_some_and(|fetch| fetch.source != source);
         if is_other || slot <= self.replica.applied() {
@@ -189,7 +199,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let new = Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
         let fetch = self.catch_up.fetch.get_or_insert(new);
         (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT);
-        Some((fetch, self.members.list[source].peer))
+        Some((fetch, self.peers.directory.name(&self.members.list[source])))
     }
 
     /// A part has come: `place 8 │ bytes`.

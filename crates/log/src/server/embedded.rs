@@ -87,9 +87,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes the program's requests of this turn.
     pub(super) fn submit_embedded(&mut self) {
-        let Server { replica, protocol, connections, me, disk, waiting, versions, embedded, .. } = self;
+        let Server { replica, protocol, connections, me, disk, waiting, versions, embedded, heartbeats, .. } = self;
         let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else { return };
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections);
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
         for (Session { client, flow, has_more }, kind) in sessions.iter_mut().zip([Requests::Commands, Requests::Reads]) {
             let mut handle = Handle { replica: &mut *replica, me: *me, client: *client, flow, waiting, state, calls: Calls::default() };
             *has_more = program.submit(kind, &mut handle);

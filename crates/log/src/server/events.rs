@@ -26,7 +26,7 @@ impl Events {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Reports another leader, a full disk, and whether this replica takes part.
     pub(super) fn report_changes(&mut self) {
-        let Server { events, replica, members, me, .. } = self;
+        let Server { events, replica, members, me, peers, heartbeats, .. } = self;
         let (leader, takes_part) = (replica.leader(), replica.is_member());
         let full_disk = self.disk.as_ref().map_or(0, |disk| disk.full);
         let slot = replica.applied();
@@ -34,7 +34,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             events.emit(&Event::info(if takes_part { "takes_part" } else { "learns" }).with("slot", slot));
         }
         if takes_part && events.leader != Some(leader) && !replica.has_left_epoch() {
-            let peer = members.list[leader.index()].peer;
+            let peer = peers.directory.name(&members.list[leader.index()]);
+            heartbeats.hurry();
             events.emit(&Event::info("leader").with("slot", slot).with("leader", peer).with("here", leader == *me));
             events.leader = Some(leader);
         }

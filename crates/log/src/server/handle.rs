@@ -8,6 +8,7 @@ use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
 use crate::frozen::in_memory;
 use crate::machine::StateMachine;
+use crate::progress::Health;
 use crate::replica::Replica;
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
@@ -21,13 +22,14 @@ pub(super) struct Handle<'a, S> {
     pub(super) client: ClientId,
     pub(super) flow: &'a mut Flow,
     pub(super) waiting: &'a Waiting,
-    pub(super) state: ServerState,
+    pub(super) state: ServerState<'a>,
     pub(super) calls: Calls,
 }
 
 /// What a protocol may learn of the server besides its replica.
 #[derive(Clone, Copy)]
-pub(super) struct ServerState {
+pub(super) struct ServerState<'a> {
+    health: &'a Health,
     /// See [`ReplicaHandle::version`].
     version: Option<u32>,
     /// How many connections there are.
@@ -38,14 +40,16 @@ pub(super) struct ServerState {
     is_full: bool,
 }
 
-impl ServerState {
+impl<'a> ServerState<'a> {
     pub(super) fn of<S: StateMachine, C>(
         replica: &Replica<S>,
         versions: &Versions,
         disk: Option<&Disk>,
         connections: &Connections<C>,
-    ) -> ServerState {
+        health: &'a Health,
+    ) -> ServerState<'a> {
         ServerState {
+            health,
             version: versions.of(replica),
             connections: connections.all.len(),
             full_disk: disk.map_or(0, |disk| disk.full),
@@ -100,6 +104,9 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
             open: replica.open(),
             full_disk: self.state.full_disk,
         }
+    }
+    fn health(&self) -> Option<&Health> {
+        Some(self.state.health)
     }
     fn digest(&self) -> u64 {
         let mut state = vec![];

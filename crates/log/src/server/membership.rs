@@ -18,7 +18,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let leader = self.replica.leader();
         let changed = match question.split_once(' ') {
             None => None,
-            Some(_) if leader != self.me => return format!("ask {}", self.peers.list[leader.index()].client_address),
+            Some(_) if leader != self.me => {
+                let address = self.peers.list.get(leader.index()).and_then(|peer| peer.endpoints.clients.address());
+                return address.map_or("wait".into(), |address| format!("ask {address}"));
+            }
             Some(_) if self.disk.is_none() => Some(Err("replicas without disks cannot change: they would forget who they are".into())),
             Some(("add", member)) => {
                 match Members::parse(&format!("epoch 0\n{member}")).and_then(|members| members.list.first().copied()) {
@@ -51,8 +54,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// A replica has answered with the members that it knows.
-    pub(super) fn heard_members(&mut self, from: ClientId, theirs: Option<&Members>) {
-        if theirs.is_some_and(|theirs| theirs.epoch > self.members.epoch)
+    pub(super) fn heard_members(&mut self, from: ClientId, theirs: &Members) {
+        if theirs.epoch > self.members.epoch
             && let Some(who) = self.peers.at(from)
         {
             self.peers.list[who].has_moved = true;
@@ -63,7 +66,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// gone on: until then it may be the only one that knows what was decided last.
     pub(super) fn may_go(&self) -> bool {
         let next = self.replica.members();
-        let stays = next.place(self.members.list[self.me.index()].peer).is_some();
+        let stays = self.replica.is_learner() || next.place(self.members.list[self.me.index()].peer).is_some();
         let moved = self.peers.list.iter().filter(|peer| peer.has_moved).count();
         self.replica.has_left_epoch() && (stays || 2 * moved > next.list.len())
     }

@@ -5,6 +5,9 @@
 /// The first byte of a connection between replicas: no protocol of clients begins with it.
 pub(super) const HELLO: u8 = 0;
 
+/// The last byte of a learner's [`ASK`](kind::ASK): the answer waits until there is a new slot.
+pub(super) const FOLLOW: u8 = 2;
+
 /// The kinds of messages, with the rest of the body.
 pub(crate) mod kind {
     /// `incarnation 8 │ records`: to be proposed.
@@ -19,7 +22,7 @@ pub(crate) mod kind {
     pub const WHERE: u8 = 5;
     /// `incarnation 8 │ process 2 │` the [state](crate::server::startup::PeerState) of a replica, for one that starts
     pub const HERE: u8 = 6;
-    /// `0 8 │ text`: which replicas are there? See [`crate::admin`].
+    /// `0 8 │ text`: which replicas are there? See [`crate::admin`]. Or a [heartbeat](crate::progress).
     pub const MEMBERS: u8 = 7;
     /// `0 8 │ secret`: the first message, if the replicas have a secret.
     pub const SECRET: u8 = 8;

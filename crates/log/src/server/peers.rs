@@ -3,17 +3,19 @@
 //! Each replica calls the others at their addresses for clients, and sends requests over the connections that it has opened. Answers are believed only there.
 
 use super::connections::Connection;
-use super::messages::{frame, hello, is_equal, kind};
+use super::messages::{FOLLOW, frame, hello, is_equal, kind};
 use super::startup::PeerState;
 use super::versions::VERSION;
 use super::{Protocol, Server};
+use crate::Config;
 use crate::batch::Batch;
+use crate::directory::{Directory, Endpoints};
 use crate::machine::StateMachine;
 use crate::members::Members;
+use crate::progress::Heartbeat;
 use crate::replica::ForwardReason;
 use heardof_core::Pid;
-use heardof_net::{ClientId, Clients};
-use std::net::SocketAddr;
+use heardof_net::{ClientId, Clients, Endpoint};
 
 /// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while without a network, a connection is silent for as long again: the system
 /// tries it less and less often.
@@ -24,6 +26,7 @@ const LONGEST: usize = 512 * 1024;
 /// What this server knows of all replicas, itself included, by process id.
 pub(super) struct Peers {
     pub(super) list: Vec<Peer>,
+    pub(super) directory: Directory,
     /// What another replica has to know; empty: nothing.
     pub(super) secret: String,
     /// Replicas show a certificate.
@@ -33,8 +36,7 @@ pub(super) struct Peers {
 }
 
 pub(super) struct Peer {
-    /// Where it accepts clients, and other replicas.
-    pub(super) client_address: SocketAddr,
+    pub(super) endpoints: Endpoints,
     /// The connection that this server has opened to it.
     pub(super) link: Option<ClientId>,
     /// Since when it owes an answer.
@@ -44,9 +46,14 @@ pub(super) struct Peer {
 }
 
 impl Peers {
-    pub(super) fn new(members: &Members, secret: &str, are_certified: bool) -> Peers {
-        let peer = |address| Peer { client_address: address, link: None, owes_since: None, has_moved: false };
-        Peers { list: members.list.iter().map(|member| peer(member.door)).collect(), secret: secret.into(), are_certified, ask_at: 0 }
+    pub(super) fn new(members: &Members, directory: Directory, config: &Config) -> Peers {
+        let peer = |member| {
+            let endpoints = Endpoints::default();
+            directory.locate(member).inspect(|location| endpoints.set(location));
+            Peer { endpoints, link: None, owes_since: None, has_moved: false }
+        };
+        let list = members.list.iter().map(peer).collect();
+        Peers { list, directory, secret: config.secret.clone(), are_certified: config.certificates.is_some(), ask_at: 0 }
     }
 
     /// Which replica this server has reached over a connection.
@@ -67,6 +74,21 @@ fn forward_reason(kind: u8) -> Option<ForwardReason> {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Where the node sends its votes, by process id. That of a learner calls no other.
+    pub(crate) fn peer_endpoints(&self) -> Vec<Endpoint> {
+        let is_used = |who: usize| who == self.me.index() || !self.replica.is_learner();
+        self.peers
+            .list
+            .iter()
+            .enumerate()
+            .map(|(who, peer)| if is_used(who) { peer.endpoints.peers.clone() } else { Endpoint::default() })
+            .collect()
+    }
+
+    pub(super) fn name(&self, who: usize) -> String {
+        self.peers.directory.name(&self.members.list[who])
+    }
+
     /// Whether there are other replicas.
     pub(super) fn has_others(&self) -> bool {
         self.peers.list.len() > 1
@@ -122,6 +144,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         match kind {
             kind::SECRET => {}
+            kind::ASK if body == [FOLLOW] && word >= self.replica.applied() => _ = self.outgoing.learners.insert(from, word),
             kind::ASK => self.serve_log(from, word, !body.is_empty()),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
             kind::REACH => {
@@ -130,7 +153,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 }
             }
             kind::WHERE => self.answer_where(from),
-            kind::MEMBERS => self.answer_members(from, std::str::from_utf8(body).ok()?),
+            kind::MEMBERS => {
+                let text = std::str::from_utf8(body).ok()?;
+                match Heartbeat::parse(text) {
+                    Some(beat) => self.answer_heartbeat(from, &beat)?,
+                    None => self.answer_members(from, text),
+                }
+            }
             _ => return None,
         }
         Some(())
@@ -158,7 +187,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 }
             }
             kind::MEMBERS if body == VERSION.as_bytes() => self.is_newer(from),
-            kind::MEMBERS => self.heard_members(from, Members::parse(std::str::from_utf8(body).ok()?).as_ref()),
+            kind::MEMBERS => {
+                let text = std::str::from_utf8(body).ok()?;
+                match Members::parse(text) {
+                    Some(members) => self.heard_members(from, &members),
+                    None => self.heard_heartbeat(from, Heartbeat::parse(text)),
+                }
+            }
             kind::HERE => {
                 let (who, body) = body.split_first_chunk()?;
                 self.heard_where(u16::from_le_bytes(*who), PeerState::from_bytes(word, body)?);
@@ -225,10 +260,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn link(&mut self, to: usize, clients: &mut Clients) -> Option<ClientId> {
         let peer = &mut self.peers.list[to];
         if peer.link.is_none() {
-            let link = clients.call(Pid::new(to), peer.client_address).ok()?;
+            let link = clients.call_at(Pid::new(to), &peer.endpoints.clients).ok()?;
             peer.link = Some(link);
             clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
+            self.send_heartbeat(to, link, clients);
         }
         self.peers.list[to].link
     }

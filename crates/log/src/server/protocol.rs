@@ -1,6 +1,7 @@
 //! What a server needs of a protocol, and what the protocol may ask of the server.
 
 use super::{Embedded, Wait, Wake};
+use crate::progress::Health;
 use std::net::SocketAddr;
 
 /// A protocol of clients.
@@ -56,12 +57,16 @@ pub trait ReplicaHandle {
     fn say(&mut self, bytes: &[u8]);
     /// Whether this replica leads.
     fn leads(&self) -> bool;
-    /// The leader's peer address, if this replica knows it.
+    /// The leader's [identity](crate::identity), if this replica knows it.
     fn leader(&self) -> Option<SocketAddr> {
         None
     }
     /// The state of the replica.
     fn figures(&self) -> Figures;
+    /// What it knows of all replicas.
+    fn health(&self) -> Option<&Health> {
+        None
+    }
     /// A digest of the state, for tests.
     fn digest(&self) -> u64;
     /// A number that no other connection of this replica has.

@@ -13,6 +13,7 @@ use crate::frozen::Shared;
 use crate::machine::StateMachine;
 use crate::replica::WINDOW;
 use heardof_net::{ClientId, Clients};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
@@ -31,9 +32,16 @@ pub(super) struct Outgoing {
     pub(super) streams: Streams,
     /// When a replica last asked for either.
     pub(super) used_at: u64,
+    /// Learners that have the whole log, and the slot that each waits for.
+    pub(super) learners: BTreeMap<ClientId, u64>,
 }
 
 impl Outgoing {
+    pub(super) fn is_gone(&mut self, client: ClientId) {
+        self.streams.is_gone(client);
+        self.learners.remove(&client);
+    }
+
     /// Whether there is something in memory that is as long as the state, or soon will be.
     pub(super) fn is_there(&self) -> bool {
         self.snapshot.is_some() || self.streams.source.is_some()
@@ -61,6 +69,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let time = self.replica.log_time().map_or(vec![], |time| time.to_le_bytes().to_vec());
         frame(&mut out, kind::NOTHING, &[&slot.to_le_bytes(), &time]);
         self.connections.out.push((to, out));
+    }
+
+    /// Sends learners the slots that they wait for.
+    #[inline]
+    pub(super) fn serve_learners(&mut self) {
+        while let Some((&to, &slot)) = self.outgoing.learners.iter().find(|(_, slot)| **slot < self.replica.applied()) {
+            self.outgoing.learners.remove(&to);
+            self.serve_log(to, slot, true);
+        }
     }
 
     /// Offers the snapshot that there is, or one that is being written: the same for all replicas, as long as the log goes on from there.
@@ -103,7 +120,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Sends the parts that were asked for, and frees what no replica asks for.
     pub(super) fn send_parts(&mut self, clients: &mut Clients) {
-        let Outgoing { snapshot, used_at, ranges, streams } = &mut self.outgoing;
+        let Outgoing { snapshot, used_at, ranges, streams, .. } = &mut self.outgoing;
         let ranges = std::mem::take(ranges);
         if let Some(snapshot) = snapshot.as_ref().and_then(Shared::get) {
             let digest = snapshot.id().digest.to_le_bytes();

@@ -32,7 +32,7 @@ impl Versions {
     pub(super) fn of<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u32> {
         match replica.machine().version() {
             // It has only just started, and there may be a log.
-            0 if !replica.is_member() => None,
+            0 if !replica.knows_log() => None,
             1 if self.all => Some(0),
             version => Some(version),
         }

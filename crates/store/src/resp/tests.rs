@@ -197,7 +197,7 @@ fn nothing_is_done_before_the_password_is_said() {
 fn who_looks_after_a_replica_is_told_figures() {
     let (heard, used) = heard("GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n");
     assert!(used.is_none() && heard.said.starts_with("HTTP/1.1 200 OK\r\n"), "{}", heard.said);
-    assert!(heard.said.ends_with("heardof_disk_full_total 0\n") && heard.said.contains("\nheardof_slots_applied_total 17\n"));
+    assert!(heard.said.contains("\nheardof_disk_full_total 0\n") && heard.said.contains("\nheardof_slots_applied_total 17\n"));
     assert!(self::heard("GET /ready HTTP/1.1\r\n").0.said.starts_with("HTTP/1.1 503 "));
     assert!(self::heard("INFO\r\n").0.commands[0].contains("slots_applied_total:17"));
 }

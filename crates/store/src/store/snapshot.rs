@@ -199,8 +199,27 @@ impl Store {
         Some(used)
     }
 
+    /// A digest of keys, times and locks. The version is left out: a read sets it at one replica alone.
+    pub(super) fn digest_data(&self) -> u64 {
+        let mut digest = 0;
+        let mut add = |bytes: &[u8]| digest = digest_bytes([digest, digest_bytes(bytes)].map(u64::to_le_bytes).as_flattened());
+        for (key, held) in self.keys.iter() {
+            let (command, parts) = held.parts();
+            [command, key].into_iter().chain(parts.iter().map(|part| &**part)).for_each(&mut add);
+        }
+        for (key, until) in self.until.iter() {
+            add(key);
+            // As a snapshot is read.
+            add(&(*until).min(i64::MAX as u64).to_le_bytes());
+        }
+        let mut locks = vec![];
+        self.locks.snapshot(&mut locks);
+        add(&locks);
+        digest
+    }
+
     /// What these keys hold, in short, as transactions of logs that were written by commit 4b19c3d compare it.
-    pub(super) fn digest(&self, keys: &[&[u8]]) -> u64 {
+    pub(super) fn digest_keys(&self, keys: &[&[u8]]) -> u64 {
         let mut held = vec![];
         for key in keys {
             if let Some(value) = self.keys.get(key) {

@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+pub const STORE: &str = env!("CARGO_BIN_EXE_heardof-store");
 /// How long clients wait for an answer; an operation without one may have happened or not. Far above what any takes, also on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 /// How often each client is answered at least when what happens is over.
@@ -66,16 +67,25 @@ impl Cluster {
     }
 
     pub fn replica(&self, id: usize) -> Child {
+        spawned(&mut self.command(id, STORE))
+    }
+
+    pub fn kill(&mut self, id: usize) {
+        self.replicas[id].kill().expect("it runs");
+        self.replicas[id].wait().expect("it is gone");
+    }
+
+    /// What starts a replica. An option that is added replaces the one of the same name.
+    pub fn command(&self, id: usize, program: &str) -> Command {
         let list = |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
-        let program = env!("CARGO_BIN_EXE_heardof-store").to_string();
-        let words: Vec<String> = self.by.get(id).into_iter().flatten().cloned().chain([program]).collect();
+        let words: Vec<String> = self.by.get(id).into_iter().flatten().cloned().chain([program.into()]).collect();
         let mut command = Command::new(&words[0]);
         command.args(&words[1..]).args(&self.options);
         command.args(["--id", &id.to_string(), "--peers", &list(&self.peers), "--clients", &list(&self.doors)]);
         if let Some(folder) = &self.storage {
             command.arg("--storage").arg(folder.join(id.to_string()));
         }
-        spawned(&mut command)
+        command
     }
 
     /// Sends a signal to a replica.
@@ -173,6 +183,32 @@ pub fn takes_part(door: SocketAddr) -> bool {
         std::thread::park_timeout(Duration::from_millis(5));
     }
     false
+}
+
+pub fn eventually(what: &str, mut is_so: impl FnMut() -> bool) {
+    let until = now() + PATIENCE;
+    while !is_so() {
+        assert!(now() < until, "{what}");
+        std::thread::park_timeout(Duration::from_millis(10));
+    }
+}
+
+/// The first line of the answer to a request.
+pub fn answer(address: SocketAddr, request: &str) -> String {
+    Client::new(address, now() + PATIENCE).and_then(|mut client| client.ask(request)).unwrap_or_default()
+}
+
+/// The value of a line of `/metrics`.
+pub fn metric(address: SocketAddr, name: &str) -> Option<u64> {
+    let mut client = Client::new(address, now() + PATIENCE)?;
+    client.ask("GET /metrics HTTP/1.1\r\n")?;
+    client.0.lines().map_while(Result::ok).find_map(|line| line.strip_prefix(&format!("heardof_{name} "))?.parse().ok())
+}
+
+/// What `--members` prints.
+pub fn members(address: SocketAddr) -> String {
+    let output = Command::new(STORE).args(["--members", &address.to_string()]).output().expect("it starts");
+    String::from_utf8_lossy(&output.stdout).into()
 }
 
 pub struct Counter;

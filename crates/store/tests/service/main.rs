@@ -12,8 +12,11 @@ mod fuzzed;
 mod hostile;
 mod leaders;
 mod limits;
+mod moves;
 mod operate;
 #[path = "../../../../fuzz/src/replay.rs"]
 mod replay;
+mod rescue;
 mod snapshots;
 mod soak;
+mod upgrade;

@@ -1,6 +1,6 @@
 //! What people do who look after replicas: the configuration file, certificates, signals, figures.
 
-use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, spawned, under_load};
+use crate::cluster::{Client, Cluster, PATIENCE, eventually, folder, now, silence, spawned, under_load};
 use heardof_linear::broken;
 use heardof_log::{admin, certificate_names};
 use heardof_net::Access;
@@ -33,7 +33,7 @@ fn what_is_wrong_in_a_configuration_has_a_line() {
     for (text, expected) in [
         ("id = 0\ntimeout = \"long\"\n", "store.toml:2: invalid type: string \"long\", expected u64"),
         ("id = 0\ncolour = 1\n", "store.toml:2: unknown field `colour`"),
-        ("id = 0\n\n[[replica]]\npeers = \"here\"\n", "store.toml:4: invalid socket address syntax"),
+        ("id = 0\n\n[[replica]]\npeers = \"here\"\n", "store.toml:4: here: expected an address such as"),
     ] {
         std::fs::write(&file, text).expect("there is room");
         let ended = Command::new(env!("CARGO_BIN_EXE_heardof-store")).arg("--config").arg(&file).output().expect("it starts");
@@ -64,7 +64,7 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     while asked(&cluster, &access, "SET greeting hello\r\n", "\r\n").as_deref() != Some("+OK\r\n") {
         assert!(now() < until, "they find each other");
     }
-    assert!(asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "part\n").is_some_and(|text| text.starts_with("HTTP/1.1 200 OK")));
+    eventually("it is ready", || asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some());
     let stranger = Access::open(&others).expect("they are there");
     assert_eq!(asked(&cluster, &stranger, "GET greeting\r\n", "hello"), None, "another authority");
     assert!(Client::new(cluster.doors[1], until).expect("it listens").ask("GET greeting").is_none_or(|said| !said.contains("hello")));

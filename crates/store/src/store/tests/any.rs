@@ -150,6 +150,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
         }
         if step % 500 == 499 {
             assert_eq!(store, other, "{said}");
+            assert_eq!(store.digest_data(), other.digest_data(), "{said}");
             comes_back(&store);
             let (mut snapshot, mut again) = (vec![], Store::default());
             other.snapshot(&mut snapshot);
@@ -157,6 +158,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
             // One of them goes on from a snapshot.
             again.time(step / 10);
             store.time(step / 10);
+            assert_eq!(store.digest_data(), again.digest_data(), "after a snapshot");
             other = again;
         }
     }

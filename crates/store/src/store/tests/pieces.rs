@@ -33,3 +33,26 @@ fn what_comes_with_a_state_has_appeared() {
         assert_eq!(store.appeared(false), expected, "listens: {listens}");
     }
 }
+
+#[test]
+fn each_change_gives_another_digest_that_a_snapshot_keeps() {
+    let (mut store, mut seen) = (Store::default(), BTreeSet::new());
+    for request in [
+        "SET a 1",
+        "SET a 2",
+        "RENAME a b",
+        "PEXPIRE b 9",
+        "RPUSH l x y",
+        "LMOVE l l LEFT RIGHT",
+        "ZADD z -0 m",
+        "ZADD y 0 m",
+        "ZUNIONSTORE u 1 y WEIGHTS -1",
+        "LEASE w 9",
+        "LOCK p w",
+    ] {
+        said(&mut store, request);
+        let mut copy = Store::default();
+        transfer(&store, &mut copy, usize::MAX);
+        assert!(seen.insert(store.digest_data()) && copy.digest_data() == store.digest_data(), "{request}");
+    }
+}

@@ -1,0 +1,183 @@
+//! What a replica knows of all replicas, and the heartbeat in which it reports that.
+//!
+//! ```text
+//!   heartbeat 1
+//!   from IDENTITY APPLIED VERSION
+//!   to EPOCH PROCESS IDENTITY                       whom the sender believes it has called
+//!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
+//!   digest SLOT DIGEST                              of the last states that were compared
+//! ```
+//!
+//! A later version may add lines, and words at the end of a line: a reader ignores them.
+
+use crate::Location;
+use std::fmt;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+/// What a heartbeat begins with, before the number of its format.
+const MARK: &str = "heartbeat ";
+
+/// What a replica does, as another one sees it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Role {
+    /// It votes and proposes.
+    Leader,
+    /// It votes.
+    Follower,
+    /// It is a member that may not vote yet.
+    Starting,
+    /// It follows the log and is no member.
+    Learner,
+    /// It answers, with a release that reports nothing.
+    Earlier,
+    /// It does not answer.
+    Silent,
+}
+
+impl Role {
+    const ALL: [Role; 6] = [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Earlier, Role::Silent];
+
+    /// In a word.
+    pub fn name(self) -> &'static str {
+        match self {
+            Role::Leader => "leader",
+            Role::Follower => "follower",
+            Role::Starting => "starting",
+            Role::Learner => "learner",
+            Role::Earlier => "earlier-release",
+            Role::Silent => "silent",
+        }
+    }
+}
+
+/// How far a replica is.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Progress {
+    /// Its [identity](crate::identity).
+    pub identity: SocketAddr,
+    /// Its name and addresses, if they are known.
+    pub location: Option<Location>,
+    /// What it does.
+    pub role: Role,
+    /// How many slots the furthest replica has applied and it has not; `None`: it has never reported.
+    pub behind: Option<u64>,
+}
+
+impl Progress {
+    /// Its name, or its identity.
+    pub fn name(&self) -> String {
+        self.location.as_ref().map_or_else(|| self.identity.to_string(), Location::name)
+    }
+}
+
+/// The cluster as a replica sees it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Health {
+    /// It has the state and reaches a majority that votes, so it can answer clients.
+    pub is_ready: bool,
+    /// The members in their order, and then the learners.
+    pub replicas: Arc<[Progress]>,
+    /// The last slot at which a majority had the same state as this replica.
+    pub verified: Option<u64>,
+    /// How many replicas had another state than this one when they last compared.
+    pub differing: usize,
+}
+
+/// The sender of a heartbeat.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Sender {
+    pub(crate) identity: SocketAddr,
+    pub(crate) applied: u64,
+    /// See [`StateMachine::program_version`](crate::StateMachine::program_version).
+    pub(crate) version: u32,
+}
+
+/// The replica that a connection is meant for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Callee {
+    pub(crate) epoch: u64,
+    pub(crate) process: usize,
+    pub(crate) identity: SocketAddr,
+}
+
+impl Callee {
+    /// In the first epoch each replica has the members from its own configuration, so only their places can be compared.
+    pub(crate) fn is(&self, other: &Callee) -> bool {
+        if (self.epoch, other.epoch) == (0, 0) { self.process == other.process } else { self.identity == other.identity }
+    }
+}
+
+/// A question and its answer have the same form. That of an operator is empty.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Heartbeat {
+    pub(crate) from: Option<Sender>,
+    pub(crate) to: Option<Callee>,
+    pub(crate) replicas: Vec<Progress>,
+    /// Slot and digest.
+    pub(crate) digests: Vec<(u64, u64)>,
+}
+
+impl Heartbeat {
+    pub(crate) fn parse(text: &str) -> Option<Heartbeat> {
+        let mut beat = Heartbeat::default();
+        for line in text.strip_prefix(MARK)?.lines().skip(1) {
+            match line.split(' ').collect::<Vec<_>>()[..] {
+                ["from", identity, applied, version, ..] => {
+                    beat.from =
+                        Some(Sender { identity: identity.parse().ok()?, applied: applied.parse().ok()?, version: version.parse().ok()? });
+                }
+                ["to", epoch, process, identity, ..] => {
+                    beat.to = Some(Callee { epoch: epoch.parse().ok()?, process: process.parse().ok()?, identity: identity.parse().ok()? });
+                }
+                ["replica", identity, role, behind, ref location @ ..] => beat.replicas.push(Progress {
+                    identity: identity.parse().ok()?,
+                    location: location.first_chunk().and_then(|[peers, clients]| Location::parse(peers, clients).ok()),
+                    role: Role::ALL.into_iter().find(|known| known.name() == role).unwrap_or(Role::Starting),
+                    behind: behind.parse().ok(),
+                }),
+                ["digest", slot, digest, ..] => beat.digests.push((slot.parse().ok()?, digest.parse().ok()?)),
+                _ => {}
+            }
+        }
+        Some(beat)
+    }
+
+    /// The sender, and what it reports of itself.
+    pub(crate) fn sender(&self) -> Option<(Sender, &Progress)> {
+        let from = self.from?;
+        Some((from, self.replicas.iter().find(|replica| replica.identity == from.identity)?))
+    }
+}
+
+impl fmt::Display for Heartbeat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{MARK}1")?;
+        self.from.iter().try_for_each(|from| writeln!(f, "from {} {} {}", from.identity, from.applied, from.version))?;
+        self.to.iter().try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
+        for Progress { identity, location, role, behind } in &self.replicas {
+            write!(f, "replica {identity} {} {}", role.name(), behind.map_or("-".into(), |behind| behind.to_string()))?;
+            location.iter().try_for_each(|location| write!(f, " {location}"))?;
+            writeln!(f)?;
+        }
+        self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_heartbeat_of_a_later_version_is_understood() {
+        let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 leader 0 127.0.0.1:1=db:1 db:2\n\
+                    replica 127.0.0.1:2 silent -\ndigest 5 99\n";
+        let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
+        for read in [text, &later] {
+            assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));
+        }
+        assert_eq!(Heartbeat::parse("ask 127.0.0.1:1"), None, "the answer of an earlier release");
+    }
+}

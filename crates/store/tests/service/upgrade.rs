@@ -1,0 +1,34 @@
+//! A rolling upgrade under load. `HEARDOF_EARLIER` names the program of an earlier release, which `cargo run -p xtask -- earlier` builds.
+
+use crate::cluster::{Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load};
+use heardof_linear::broken;
+use std::io::Write;
+
+#[test]
+fn replicas_of_an_earlier_release_are_replaced_one_by_one() {
+    let Some(earlier) = std::env::var("HEARDOF_EARLIER").ok().filter(|path| !path.is_empty()) else {
+        // Nobody to tell is no reason to fail.
+        let _ = writeln!(std::io::stderr(), "NOT TESTED: the upgrade; it needs HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)");
+        return;
+    };
+    let mut cluster = Cluster::new(3);
+    cluster.storage = Some(folder("upgrade"));
+    cluster.replicas = (0..3).map(|id| spawned(&mut cluster.command(id, &earlier))).collect();
+    cluster.options = ["--compare", "1"].map(String::from).into();
+    let doors = cluster.doors.clone();
+    assert!(doors.iter().all(|door| takes_part(*door)));
+    assert_eq!(answer(doors[0], "SADD before a b c"), ":3");
+    let history = under_load(&doors, now(), || {
+        for id in 0..3 {
+            cluster.signal(id, "-TERM");
+            assert!(cluster.replicas[id].wait().expect("it ends").success());
+            cluster.replicas[id] = cluster.replica(id);
+            assert!(takes_part(doors[id]), "replica {id} votes again");
+            assert!(doors.iter().all(|door| answer(*door, "SCARD before") == ":3"), "both releases answer");
+            eventually("the rest is listed", || members(doors[id]).matches("earlier-release").count() == 2 - id);
+        }
+        eventually("the states are equal", || doors.iter().all(|door| metric(*door, "verified_slot") > Some(0)));
+    });
+    assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
+    eventually("new commands are accepted", || answer(doors[1], "ZADD after 1 a") == ":1");
+}
