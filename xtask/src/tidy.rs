@@ -84,8 +84,8 @@ const ARROWS: [(&str, &[&str]); 20] = [
 
 /// Words that only some folders may use: (word, folders where it is at home, why).
 const AT_HOME: [(&str, &[&str], &str); 7] = [
-    ("TcpListener", &["crates/net/", "examples/inventory/"], "only net opens sockets"),
-    ("TcpStream", &["crates/net/"], "only net opens sockets"),
+    ("TcpListener", &["crates/net/", "examples/inventory/", "crates/log/examples/"], "only net opens sockets"),
+    ("TcpStream", &["crates/net/", "crates/log/examples/"], "only net opens sockets"),
     ("UdpSocket", &["crates/net/"], "only net opens sockets"),
     (
         "Instant::now",

@@ -9,6 +9,7 @@ mod queue;
 mod requests;
 mod snapshot;
 mod status;
+mod strings;
 mod undo;
 
 pub use command::MAX_PROPOSAL;
@@ -29,6 +30,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::task::Poll;
 use undo::message;
+
+thread_local! {
+    /// Memory for the next command of this thread.
+    static ENCODED: RefCell<Vec<u8>> = const { RefCell::new(vec![]) };
+}
 
 /// A replica in this process. Clones are handles of the same replica; it ends when the last one is dropped.
 pub struct Log<S: State>(Arc<Handle<S>>);
@@ -141,16 +147,19 @@ impl<S: State> Log<S> {
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
     pub fn propose(&self, command: S::Command) -> Pending<S::Answer> {
-        let bytes = match rmp_serde::to_vec(&command) {
-            Ok(bytes) if bytes.len() <= MAX_PROPOSAL => bytes,
-            Ok(bytes) => {
-                let why = format!("the command has {} bytes, and the log takes at most {MAX_PROPOSAL}", bytes.len());
-                return Pending::known(Err(Error::Refused(why)));
-            }
-            Err(error) => return Pending::known(Err(Error::Refused(format!("the command cannot be written down: {error}")))),
-        };
+        let mut bytes = ENCODED.take();
+        let refused = |why| Pending::known(Err(Error::Refused(why)));
+        if let Err(error) = rmp_serde::encode::write(&mut bytes, &command) {
+            return refused(format!("the command cannot be written down: {error}"));
+        }
+        if bytes.len() > MAX_PROPOSAL {
+            return refused(format!("the command has {} bytes, and the log takes at most {MAX_PROPOSAL}", bytes.len()));
+        }
         let (sender, pending) = Pending::new();
-        self.0.0.propose((bytes, sender));
+        self.0.0.propose(&bytes, sender);
+        bytes.clear();
+        bytes.shrink_to(crate::MAX_COMMAND);
+        ENCODED.set(bytes);
         pending
     }
 

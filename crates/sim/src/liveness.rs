@@ -1,5 +1,6 @@
 //! Whether the survivors of a run can be asked to decide.
 
+use crate::oracle::is_true;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Kind;
 use heardof_core::process::Rounds;
@@ -78,8 +79,8 @@ fn good<P: Specified>(
                     _ => false,
                 };
                 let holds = match &spec.run {
-                    SpecFn::Heard(f) => f(&ho),
-                    SpecFn::HeardTwice(f) => f(&ho, &ho),
+                    SpecFn::Heard(f) => is_true(|| f(&ho)),
+                    SpecFn::HeardTwice(f) => is_true(|| f(&ho, &ho)),
                     // It speaks of the states, of which one knows nothing here.
                     SpecFn::StateHeard(_) => false,
                     _ => true,

@@ -40,6 +40,7 @@ pub(crate) struct Record<'a> {
 
 impl<'a> Record<'a> {
     /// `None`: nothing of this crate.
+    #[inline]
     pub(crate) fn read(record: &'a [u8]) -> Option<Record<'a>> {
         let (kind, rest) = record.split_first()?;
         let (version, rest) = rest.split_first_chunk::<2>()?;
@@ -55,6 +56,7 @@ impl<'a> Record<'a> {
         Some(Record { kind, version: u16::from_le_bytes(*version), incarnation, number, bytes })
     }
 
+    #[inline]
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
         out.push(self.kind as u8);
         out.extend_from_slice(&self.version.to_le_bytes());

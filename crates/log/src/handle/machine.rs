@@ -9,6 +9,7 @@ use crate::{Event, SnapshotReader, SnapshotWriter, StateMachine};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::any::Any;
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -97,7 +98,7 @@ impl<S: State> Machine<S> {
     }
 
     /// The whole command, if this is its last part and it was not executed before.
-    fn collect(&mut self, record: &Record<'_>) -> Option<Vec<u8>> {
+    fn collect<'a>(&mut self, record: &Record<'a>) -> Option<Cow<'a, [u8]>> {
         let time = self.head.time;
         if time > self.head.looked + FORGOTTEN {
             self.head.proposers.retain(|_, proposer| proposer.time + FORGOTTEN >= time);
@@ -109,8 +110,11 @@ impl<S: State> Machine<S> {
             return None;
         }
         (proposer.last, proposer.time) = (record.number, time);
+        if record.kind == Kind::Last && proposer.parts.is_empty() {
+            return Some(record.bytes.into());
+        }
         proposer.parts.extend_from_slice(record.bytes);
-        (record.kind == Kind::Last).then(|| std::mem::take(&mut proposer.parts))
+        (record.kind == Kind::Last).then(|| std::mem::take(&mut proposer.parts).into())
     }
 
     fn execute(&mut self, record: &Record<'_>) {
@@ -119,7 +123,7 @@ impl<S: State> Machine<S> {
         let is_own = record.incarnation == self.requests.borrow().incarnation;
         let answer = command.map(|command| {
             let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
-            let answer = self.undo.apply(command, entry);
+            let answer = self.undo.apply(&command, entry);
             if let Err(Error::Panicked(message)) = &answer {
                 self.head.panicked += 1;
                 let event = Event::warn("panicked").with("proposer", format_args!("{:016x}", record.incarnation));

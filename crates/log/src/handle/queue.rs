@@ -3,6 +3,7 @@
 use super::pending::Sender;
 use super::requests::{Question, Requests};
 use super::status::{Board, Status};
+use super::strings::Strings;
 use crate::{Embedded, Protocol, ReplicaHandle};
 use crate::{Error, Log, State};
 use heardof_net::Waker;
@@ -10,8 +11,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A command as bytes, and who waits for its answer.
-pub(crate) type Proposal<S> = (Vec<u8>, Sender<<S as State>::Answer>);
+/// Commands as bytes, and who waits for each answer.
+type Proposals<S> = Strings<Sender<<S as State>::Answer>>;
 
 /// What handles and the replica share.
 pub(crate) struct Queue<S: State> {
@@ -21,7 +22,7 @@ pub(crate) struct Queue<S: State> {
 
 /// What the replica has not taken yet.
 struct Waiting<S: State> {
-    commands: Vec<Proposal<S>>,
+    commands: Proposals<S>,
     questions: Vec<Question<S>>,
     waker: Option<Waker>,
     /// The replica was woken, and has not looked since.
@@ -42,7 +43,7 @@ enum Life {
 impl<S: State> Queue<S> {
     pub(crate) fn new(opening: Sender<Log<S>>) -> Queue<S> {
         let opening = Some(opening);
-        let waiting = Waiting { commands: vec![], questions: vec![], waker: None, woken: false, opening, life: Life::Runs };
+        let waiting = Waiting { commands: Strings::default(), questions: vec![], waker: None, woken: false, opening, life: Life::Runs };
         Queue { waiting: Mutex::new(waiting), board: Arc::default() }
     }
 
@@ -59,12 +60,13 @@ impl<S: State> Queue<S> {
             Life::Ended(why) => return Err((what, why.clone())),
         }
         put(&mut waiting, what);
-        waiting.wake();
+        wake(waiting);
         Ok(())
     }
 
-    pub(crate) fn propose(&self, proposal: Proposal<S>) {
-        if let Err(((_, answer), why)) = self.put(proposal, |waiting, proposal| waiting.commands.push(proposal)) {
+    pub(crate) fn propose(&self, command: &[u8], answer: Sender<S::Answer>) {
+        if let Err((answer, why)) = self.put(answer, |waiting, answer| waiting.commands.push(answer, |out| out.extend_from_slice(command)))
+        {
             // Nobody waits for it any more, perhaps.
             let _ = answer.send(Err(why));
         }
@@ -84,18 +86,18 @@ impl<S: State> Queue<S> {
             Life::Closing(senders) => senders.extend(ended),
             Life::Ended(_) => ended.into_iter().for_each(|ended| _ = ended.send(Ok(()))),
         }
-        waiting.wake();
+        wake(waiting);
     }
 
     /// The replica has ended, and takes nothing any more.
     pub(crate) fn end(&self, why: &Error) {
         let mut waiting = self.waiting();
         let life = std::mem::replace(&mut waiting.life, Life::Ended(why.clone()));
-        let (commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
+        let (mut commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
         let opening = waiting.opening.take();
         drop(waiting);
         opening.into_iter().for_each(|opening| _ = opening.send(Err(why.clone())));
-        commands.into_iter().for_each(|(_, answer)| _ = answer.send(Err(why.clone())));
+        commands.drain(|_, answer| _ = answer.send(Err(why.clone())));
         questions.into_iter().for_each(|question| question(Err(why.clone())));
         self.board.end(why);
         if let Life::Closing(senders) = life {
@@ -104,12 +106,12 @@ impl<S: State> Queue<S> {
     }
 }
 
-impl<S: State> Waiting<S> {
-    fn wake(&mut self) {
-        if let Some(waker) = self.waker.as_ref().filter(|_| !self.woken) {
-            waker.wake();
-            self.woken = true;
-        }
+/// Wakes the replica after the lock is released: it would wait for the lock at once.
+fn wake<S: State>(mut waiting: MutexGuard<'_, Waiting<S>>) {
+    if let Some(waker) = waiting.waker.as_ref().filter(|_| !waiting.woken).cloned() {
+        waiting.woken = true;
+        drop(waiting);
+        waker.wake();
     }
 }
 
@@ -118,23 +120,26 @@ pub(crate) struct Program<S: State> {
     queue: Arc<Queue<S>>,
     requests: Rc<RefCell<Requests<S>>>,
     version: u16,
+    /// Changes places with the queue, so that both keep their memory.
+    taken: Proposals<S>,
     /// The first handle was given out.
     is_open: bool,
 }
 
 impl<S: State> Program<S> {
     pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, version: u16) -> Program<S> {
-        Program { queue, requests, version, is_open: false }
+        Program { queue, requests, version, taken: Strings::default(), is_open: false }
     }
 
     /// Takes what handles have put into the queue.
-    fn take(&self) {
+    fn take(&mut self) {
         let mut waiting = self.queue.waiting();
         waiting.woken = false;
-        let (commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
+        std::mem::swap(&mut waiting.commands, &mut self.taken);
+        let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
         let mut requests = self.requests.borrow_mut();
-        commands.into_iter().for_each(|(command, answer)| requests.put_command(self.version, &command, answer));
+        self.taken.drain(|command, answer| requests.put_command(self.version, command, answer));
         questions.into_iter().for_each(|question| requests.put_question(question));
     }
 

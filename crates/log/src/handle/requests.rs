@@ -2,6 +2,7 @@
 
 use super::command::{Kind, Record, parts};
 use super::pending::Sender;
+use super::strings::Strings;
 use crate::{Error, State};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,7 +12,6 @@ pub(crate) type Question<S> = Box<dyn FnOnce(Result<&S, Error>) + Send>;
 /// A record that is not executed yet.
 struct Part<S: State> {
     number: u64,
-    record: Vec<u8>,
     /// The last part of a command has it.
     answer: Option<Sender<S::Answer>>,
 }
@@ -20,9 +20,11 @@ struct Part<S: State> {
 pub(crate) struct Requests<S: State> {
     /// Which run of which program this is.
     pub(crate) incarnation: u64,
-    parts: VecDeque<Part<S>>,
+    parts: Strings<Part<S>>,
     /// How many of `parts`, from the front, the replica has.
     submitted: usize,
+    /// The last part that any replica was given. It may be executed even if this one has forgotten it.
+    last_submitted: u64,
     next_part: u64,
     questions: BTreeMap<u64, Question<S>>,
     /// Questions that the replica does not have.
@@ -32,8 +34,8 @@ pub(crate) struct Requests<S: State> {
 
 impl<S: State> Requests<S> {
     pub(crate) fn new(incarnation: u64) -> Requests<S> {
-        let (parts, questions, unasked) = (VecDeque::new(), BTreeMap::new(), VecDeque::new());
-        Requests { incarnation, parts, submitted: 0, next_part: 1, questions, unasked, next_question: 1 }
+        let (parts, questions, unasked) = (Strings::default(), BTreeMap::new(), VecDeque::new());
+        Requests { incarnation, parts, submitted: 0, last_submitted: 0, next_part: 1, questions, unasked, next_question: 1 }
     }
 
     pub(crate) fn put_command(&mut self, version: u16, command: &[u8], answer: Sender<S::Answer>) {
@@ -41,9 +43,8 @@ impl<S: State> Requests<S> {
         for (kind, bytes) in parts(command) {
             let number = self.next_part;
             self.next_part += 1;
-            let mut record = Vec::new();
-            Record { kind, version, incarnation: self.incarnation, number, bytes }.write(&mut record);
-            self.parts.push_back(Part { number, record, answer: if kind == Kind::Last { answer.take() } else { None } });
+            let record = Record { kind, version, incarnation: self.incarnation, number, bytes };
+            self.parts.push(Part { number, answer: answer.take_if(|_| kind == Kind::Last) }, |out| record.write(out));
         }
     }
 
@@ -55,9 +56,10 @@ impl<S: State> Requests<S> {
 
     /// The next record of a command for the replica.
     pub(crate) fn submit(&mut self) -> Option<&[u8]> {
-        let part = self.parts.get(self.submitted)?;
+        let (record, part) = self.parts.get(self.submitted)?;
         self.submitted += 1;
-        Some(&part.record)
+        self.last_submitted = self.last_submitted.max(part.number);
+        Some(record)
     }
 
     pub(crate) fn has_commands(&self) -> bool {
@@ -126,11 +128,37 @@ impl<S: State> Requests<S> {
 
     /// The replica has ended: what it had may be executed by the others.
     pub(crate) fn end(&mut self, why: &Error) {
-        for (k, part) in std::mem::take(&mut self.parts).into_iter().enumerate() {
+        while let Some(part) = self.parts.pop_front_if(|_| true) {
             if let Some(sender) = part.answer {
-                let _ = sender.send(Err(if k < self.submitted { Error::Unknown } else { why.clone() }));
+                let _ = sender.send(Err(if part.number <= self.last_submitted { Error::Unknown } else { why.clone() }));
             }
         }
         std::mem::take(&mut self.questions).into_values().for_each(|question| question(Err(why.clone())));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Entry, Pending};
+
+    impl State for () {
+        type Command = ();
+        type Answer = ();
+        fn apply(&mut self, (): (), _: &Entry) {}
+    }
+
+    #[test]
+    fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
+        let mut requests = Requests::<()>::new(1);
+        let answers = [(); 2].map(|()| {
+            let (sender, pending) = Pending::new();
+            requests.put_command(1, &[], sender);
+            pending
+        });
+        requests.submit();
+        requests.submit_again();
+        requests.end(&Error::Closed);
+        assert_eq!(answers.map(Pending::wait), [Err(Error::Unknown), Err(Error::Closed)]);
     }
 }

@@ -1,5 +1,6 @@
 //! A command that panics has changed half of what it wanted. The state goes back to an earlier copy then, and executes the commands since again.
 
+use super::strings::Strings;
 use crate::{Entry, Error, State};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -15,8 +16,7 @@ pub(crate) struct Undo<S> {
     state: S,
     copy: S,
     /// What was executed since the copy was taken.
-    since: Vec<(Vec<u8>, Entry)>,
-    bytes: usize,
+    since: Strings<Entry>,
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
@@ -25,7 +25,7 @@ pub(crate) struct Undo<S> {
 impl<S: State> Undo<S> {
     pub(crate) fn new(state: S) -> Undo<S> {
         let copy = state.clone();
-        Undo { state, copy, since: vec![], bytes: 0, copied: heardof_net::unix_time(), cost: 0 }
+        Undo { state, copy, since: Strings::default(), copied: heardof_net::unix_time(), cost: 0 }
     }
 
     pub(crate) fn state(&self) -> &S {
@@ -33,19 +33,18 @@ impl<S: State> Undo<S> {
     }
 
     /// Executes a command, or leaves the state as it was.
-    pub(crate) fn apply(&mut self, command: Vec<u8>, entry: Entry) -> Result<S::Answer, Error> {
-        match execute(&mut self.state, &command, &entry) {
+    pub(crate) fn apply(&mut self, command: &[u8], entry: Entry) -> Result<S::Answer, Error> {
+        match execute(&mut self.state, command, &entry) {
             Ok(answer) => {
-                self.bytes += command.len();
-                self.since.push((command, entry));
-                if self.since.len() >= COMMANDS || self.bytes >= BYTES {
+                self.since.push(entry, |out| out.extend_from_slice(command));
+                if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
                     self.copy_if_due();
                 }
                 answer
             }
             Err(message) => {
                 self.state = self.copy.clone();
-                for (command, entry) in &self.since {
+                for (command, entry) in (0..).map_while(|k| self.since.get(k)) {
                     // None of them has panicked before.
                     let _ = execute(&mut self.state, command, entry);
                 }
@@ -56,9 +55,9 @@ impl<S: State> Undo<S> {
 
     fn copy_if_due(&mut self) {
         let now = heardof_net::unix_time();
-        if self.bytes >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
+        if self.since.size() >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
             self.copy = self.state.clone();
-            (self.copied, self.bytes) = (heardof_net::unix_time(), 0);
+            self.copied = heardof_net::unix_time();
             self.cost = self.copied.saturating_sub(now);
             self.since.clear();
         }

@@ -1,0 +1,95 @@
+//! A queue of byte strings in one buffer, each with a value. A command passes three such queues, and would need an allocation in each.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+/// An empty queue keeps so many bytes of memory.
+const KEPT: usize = 1 << 20;
+
+pub(crate) struct Strings<T> {
+    bytes: Vec<u8>,
+    /// How many bytes were removed from the front of the buffer. Ranges count them, too.
+    removed: u64,
+    entries: VecDeque<(Range<u64>, T)>,
+}
+
+impl<T> Default for Strings<T> {
+    fn default() -> Strings<T> {
+        Strings { bytes: vec![], removed: 0, entries: VecDeque::new() }
+    }
+}
+
+impl<T> Strings<T> {
+    pub(crate) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// How many bytes the buffer has.
+    pub(crate) fn size(&self) -> usize {
+        self.bytes.len()
+    }
+
+    /// Adds the string that `write` appends.
+    #[inline]
+    pub(crate) fn push(&mut self, value: T, write: impl FnOnce(&mut Vec<u8>)) {
+        let start = self.removed + self.bytes.len() as u64;
+        write(&mut self.bytes);
+        self.entries.push_back((start..self.removed + self.bytes.len() as u64, value));
+    }
+
+    fn string(&self, range: &Range<u64>) -> &[u8] {
+        &self.bytes[(range.start - self.removed) as usize..(range.end - self.removed) as usize]
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, k: usize) -> Option<(&[u8], &T)> {
+        self.entries.get(k).map(|(range, value)| (self.string(range), value))
+    }
+
+    #[inline]
+    pub(crate) fn pop_front_if(&mut self, is_wanted: impl FnOnce(&T) -> bool) -> Option<T> {
+        let (range, value) = self.entries.pop_front_if(|(_, value)| is_wanted(value))?;
+        let unused = (range.end - self.removed) as usize;
+        if self.entries.is_empty() {
+            self.clear();
+        } else if unused > (KEPT / 4).max(self.bytes.len() / 2) {
+            self.bytes.drain(..unused);
+            self.removed = range.end;
+        }
+        Some(value)
+    }
+
+    /// Removes all, in order.
+    pub(crate) fn drain(&mut self, mut take: impl FnMut(&[u8], T)) {
+        while let Some((range, value)) = self.entries.pop_front() {
+            take(self.string(&range), value);
+        }
+        self.clear();
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.entries.clear();
+        self.bytes.clear();
+        self.bytes.shrink_to(KEPT);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_that_is_never_empty_does_not_grow() {
+        let (mut strings, string) = (Strings::default(), |k: usize| vec![k as u8; k * 7919 % 5000]);
+        for k in 0..3000 {
+            strings.push(k, |out| out.extend(string(k)));
+            if let Some(first) = k.checked_sub(10) {
+                assert_eq!(strings.get(0), Some((&string(first)[..], &first)));
+                assert_eq!((strings.pop_front_if(|_| false), strings.pop_front_if(|_| true)), (None, Some(first)));
+            }
+            assert!(strings.size() < KEPT);
+        }
+        strings.drain(|bytes, k| assert_eq!(bytes, string(k)));
+        assert_eq!((strings.len(), strings.size()), (0, 0));
+    }
+}
