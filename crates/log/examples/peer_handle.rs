@@ -33,10 +33,10 @@ impl State for Fold {
 
 fn serve(log: &Log<Fold>, mut client: TcpStream) -> Option<()> {
     client.set_nodelay(true).ok()?;
-    let (mut buffer, mut filled, mut out, mut open) = (vec![0; 1 << 20], 0, vec![], vec![]);
+    let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
     loop {
         filled += client.read(&mut buffer[filled..]).ok().filter(|count| *count > 0)?;
-        let mut rest = &buffer[..filled];
+        let (mut rest, mut payloads) = (&buffer[..filled], vec![]);
         while let Some(request) = harness::request(&mut rest) {
             let (id, payload) = request.split_first_chunk()?;
             let answer = match u64::from_le_bytes(*id) {
@@ -44,17 +44,18 @@ fn serve(log: &Log<Fold>, mut client: TcpStream) -> Option<()> {
                 ASK_LEADER => NOT_LEADER,
                 ASK_DIGEST => log.read(|state| state.fold ^ state.count).wait().ok()?,
                 id => {
-                    open.push(log.propose(Payload(payload.to_vec())));
+                    payloads.push(payload);
                     id
                 }
             };
             out.extend_from_slice(&answer.to_le_bytes());
         }
+        let answers = log.propose_all(payloads.iter().map(|payload| Payload(payload.to_vec())));
         let used = filled - rest.len();
         buffer.copy_within(used..filled, 0);
         filled -= used;
         // The last one first: then the thread sleeps once.
-        open.drain(..).rev().try_for_each(|answer| answer.wait()).ok()?;
+        answers.into_iter().rev().try_for_each(|answer| answer.wait()).ok()?;
         client.write_all(&out).ok()?;
         out.clear();
     }

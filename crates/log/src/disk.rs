@@ -170,6 +170,16 @@ fn prepare(folder: &Path, number: u64, parts: &Receiver<()>) -> io::Result<File>
     fill().inspect_err(|_| _ = std::fs::remove_file(&path))
 }
 
+/// Frees a file in parts: gigabytes at once would hold up the syncs of votes.
+fn remove_slowly(path: &Path) -> io::Result<()> {
+    let mut file = OpenOptions::new().write(true).open(path)?;
+    for parts in (1..file.metadata()?.len() / ROOM).rev() {
+        file.set_len(parts * ROOM)?;
+        beside(&mut file, &[])?;
+    }
+    std::fs::remove_file(path)
+}
+
 /// Removes what was before a snapshot, but for `most` journals, which are used again.
 fn remove_old(folder: &Path, number: u64, most: u64) -> io::Result<()> {
     let mut spares = numbers(folder, "spare")?.len() as u64;
@@ -180,7 +190,7 @@ fn remove_old(folder: &Path, number: u64, most: u64) -> io::Result<()> {
                 spares += 1;
                 std::fs::rename(path, folder.join(format!("spare.{old}")))?;
             } else {
-                std::fs::remove_file(path)?;
+                remove_slowly(&path)?;
             }
         }
     }
@@ -391,6 +401,11 @@ impl Disk {
         self.keep_state(replica);
         let (writing, _) = self.writing.take().expect("it was just begun");
         writing.join().expect("writing a file does not panic").map(drop).map_err(self.failed())
+    }
+
+    /// How long the last snapshot is.
+    pub(crate) fn snapshot_bytes(&self) -> u64 {
+        self.snapshot
     }
 
     /// Whether a replica has run in this folder.

@@ -147,6 +147,17 @@ impl<S: State> Log<S> {
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
     pub fn propose(&self, command: S::Command) -> Pending<S::Answer> {
+        self.enqueue(command, true)
+    }
+
+    /// Proposes commands in this order. The replica is woken after the last one, so they take fewer slots than one by one. They are no transaction.
+    pub fn propose_all(&self, commands: impl IntoIterator<Item = S::Command>) -> Vec<Pending<S::Answer>> {
+        let answers = commands.into_iter().map(|command| self.enqueue(command, false)).collect();
+        self.0.0.wake();
+        answers
+    }
+
+    fn enqueue(&self, command: S::Command, wakes: bool) -> Pending<S::Answer> {
         let mut bytes = ENCODED.take();
         let refused = |why| Pending::known(Err(Error::Refused(why)));
         if let Err(error) = rmp_serde::encode::write(&mut bytes, &command) {
@@ -156,7 +167,7 @@ impl<S: State> Log<S> {
             return refused(format!("the command has {} bytes, and the log takes at most {MAX_PROPOSAL}", bytes.len()));
         }
         let (sender, pending) = Pending::new();
-        self.0.0.propose(&bytes, sender);
+        self.0.0.propose(&bytes, sender, wakes);
         bytes.clear();
         bytes.shrink_to(crate::MAX_COMMAND);
         ENCODED.set(bytes);

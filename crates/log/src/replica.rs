@@ -88,7 +88,7 @@ use std::net::SocketAddr;
 pub const WINDOW: u64 = 64;
 /// How many bytes of commands a slot takes at most.
 pub const MOST: usize = 56 * 1024;
-/// How many bytes of applied slots are kept for replicas that are behind.
+/// How many bytes of applied slots are kept at least for replicas that are behind.
 pub const RETAINED: usize = 64 << 20;
 /// After so many time-outs without a decision a replica asks whether there was one.
 pub const QUIET: u64 = 20;

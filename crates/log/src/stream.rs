@@ -126,7 +126,7 @@ pub(crate) struct StateSender {
     pub to: ClientId,
     /// What it has asked for ends here, and what it was sent.
     asked: u64,
-    sent: u64,
+    pub sent: u64,
     pieces: Receiver<(u64, Vec<u8>)>,
     /// Pieces that were sent, to be used again.
     spare: Sender<Vec<u8>>,

@@ -110,3 +110,10 @@ fn a_port_in_use_is_told() {
     let refused = Log::<Counters>::open(Config::new(0, vec![address], vec![address])).wait();
     assert!(matches!(&refused, Err(Error::Failed(why)) if why.contains(&address.to_string())), "{refused:?}");
 }
+
+#[test]
+fn commands_that_are_proposed_together_keep_their_order() {
+    let logs = open(&configs(3));
+    let answers = logs[1].propose_all((0..50_000).map(|_| Command::Add("a".into(), 1)));
+    assert!(answers.into_iter().map(|answer| answer.wait()).eq((1..=50_000).map(Ok)));
+}

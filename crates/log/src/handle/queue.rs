@@ -51,30 +51,40 @@ impl<S: State> Queue<S> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts something into the queue, or says why there is no replica to take it.
-    fn put<T>(&self, what: T, put: impl FnOnce(&mut Waiting<S>, T)) -> Result<(), (T, Error)> {
-        let mut waiting = self.waiting();
+    /// The queue, or why there is no replica to take anything from it.
+    fn open(&self) -> Result<MutexGuard<'_, Waiting<S>>, Error> {
+        let waiting = self.waiting();
         match &waiting.life {
-            Life::Runs => {}
-            Life::Closing(_) => return Err((what, Error::Closed)),
-            Life::Ended(why) => return Err((what, why.clone())),
+            Life::Runs => Ok(waiting),
+            Life::Closing(_) => Err(Error::Closed),
+            Life::Ended(why) => Err(why.clone()),
         }
-        put(&mut waiting, what);
-        wake(waiting);
-        Ok(())
     }
 
-    pub(crate) fn propose(&self, command: &[u8], answer: Sender<S::Answer>) {
-        if let Err((answer, why)) = self.put(answer, |waiting, answer| waiting.commands.push(answer, |out| out.extend_from_slice(command)))
-        {
+    pub(crate) fn propose(&self, command: &[u8], answer: Sender<S::Answer>, wakes: bool) {
+        match self.open() {
+            Ok(mut waiting) => {
+                waiting.commands.push(answer, |out| out.extend_from_slice(command));
+                if wakes {
+                    wake(waiting);
+                }
+            }
             // Nobody waits for it any more, perhaps.
-            let _ = answer.send(Err(why));
+            Err(why) => _ = answer.send(Err(why)),
         }
+    }
+
+    pub(crate) fn wake(&self) {
+        wake(self.waiting());
     }
 
     pub(crate) fn ask(&self, question: Question<S>) {
-        if let Err((question, why)) = self.put(question, |waiting, question| waiting.questions.push(question)) {
-            question(Err(why));
+        match self.open() {
+            Ok(mut waiting) => {
+                waiting.questions.push(question);
+                wake(waiting);
+            }
+            Err(why) => question(Err(why)),
         }
     }
 

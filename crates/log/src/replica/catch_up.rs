@@ -13,6 +13,9 @@ use heardof_algorithms::SlotVoting;
 use heardof_node::Node;
 use std::ops::Range;
 
+/// The log that is kept may take one part in so many of the state.
+const SHARE: u64 = 8;
+
 /// Whether other replicas have applied more than this one.
 #[derive(Default)]
 pub(super) struct CatchUp {
@@ -62,9 +65,10 @@ impl<S: StateMachine> Replica<S> {
         (first..=self.applied).contains(&slot).then(|| self.log.skip((slot - first) as usize + usize::from(planted(Bug::LogShifted))))
     }
 
-    /// Twice as much of the log is kept while another replica takes a snapshot, and needs what follows it.
-    pub(crate) fn retain_more(&mut self, more: bool) {
-        self.log.retained = if more { 2 * RETAINED } else { RETAINED };
+    /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer of all of it. Twice as much is kept while
+    /// another replica takes a snapshot, and needs what follows it.
+    pub(crate) fn retain_for(&mut self, state_bytes: u64, is_sent: bool) {
+        self.log.retained = RETAINED.max((state_bytes / SHARE) as usize) << usize::from(is_sent);
     }
 
     /// Another replica has sent what a slot has decided.

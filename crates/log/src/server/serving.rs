@@ -9,6 +9,7 @@
 use super::messages::{frame, kind};
 use super::streams::Streams;
 use super::{Protocol, Server};
+use crate::disk::Disk;
 use crate::frozen::Shared;
 use crate::machine::StateMachine;
 use crate::replica::WINDOW;
@@ -138,7 +139,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             free(snapshot.take());
             free(streams.end());
         }
-        self.replica.retain_more(self.outgoing.is_there());
+        let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
+        self.replica.retain_for(state_bytes, self.outgoing.is_there());
     }
 }
 

@@ -17,6 +17,8 @@ const TOLD: u64 = SILENT / 5;
 pub(super) struct Streams {
     /// The same state for all replicas that ask.
     pub source: Option<StateSource>,
+    /// How many bytes of it a replica was sent, at most.
+    pub furthest: u64,
     senders: Vec<StateSender>,
     /// The connections over which it was offered.
     offered: BTreeSet<ClientId>,
@@ -51,6 +53,7 @@ impl Streams {
     /// No replica needs the state any more.
     pub(super) fn end(&mut self) -> Option<StateSource> {
         self.senders.clear();
+        self.furthest = 0;
         self.source.take()
     }
 
@@ -69,6 +72,9 @@ impl Streams {
         for sender in self.senders.iter_mut().filter(|sender| sender.waits()) {
             clients.write(sender.to, |out| {
                 let has_more = sender.put(out);
+                if has_more && !sender.has_sent_all() {
+                    self.furthest = self.furthest.max(sender.sent);
+                }
                 if tells && out.is_empty() {
                     sender.is_there(out);
                 }
