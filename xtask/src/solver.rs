@@ -1,6 +1,6 @@
 //! `solver`: makes sure that there is an SMT solver for the prover.
 
-#[path = "../../crates/prove/src/solver/fetch.rs"]
+#[path = "../../crates/logic/src/solver/fetch.rs"]
 mod fetch;
 
 use std::path::Path;

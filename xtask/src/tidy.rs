@@ -28,13 +28,15 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 20] = [
+const ARROWS: [(&str, &[&str]); 22] = [
     ("core", &[]),
     ("syntax", &[]),
     ("macros", &["heardof-syntax"]),
     ("reader", &["heardof-core", "heardof-syntax"]),
     ("heardof", &["heardof-core", "heardof-macros", "heardof-cli"]),
     ("check", &["heardof-core"]),
+    ("logic", &[]),
+    ("prove", &["heardof-core", "heardof-logic"]),
     ("infer", &["heardof-core", "heardof-check", "heardof-prove"]),
     ("certify", &[]),
     (
@@ -73,6 +75,7 @@ const ARROWS: [(&str, &[&str]); 20] = [
             "heardof-sim",
             "heardof-linear",
             "heardof-log",
+            "heardof-logic",
         ],
     ),
     ("linear", &[]),
@@ -89,12 +92,12 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
     ("UdpSocket", &["crates/net/"], "only net opens sockets"),
     (
         "Instant::now",
-        &["crates/net/", "crates/cli/", "crates/campaign/src/main.rs", "crates/prove/src/clock.rs", "crates/prove/examples/"],
+        &["crates/net/", "crates/cli/", "crates/campaign/src/main.rs", "crates/logic/src/clock.rs", "crates/prove/examples/"],
         "time is an argument below the drivers",
     ),
     (
         "Command::new(",
-        &["crates/cli/", "crates/prove/src/solver/", "crates/certify/src/script.rs", "crates/canaries/src/tools.rs"],
+        &["crates/cli/", "crates/logic/src/solver/", "crates/certify/src/script.rs", "crates/canaries/src/tools.rs"],
         "only the command line and the solvers' drivers start processes",
     ),
     ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, and nothing may depend on them but what people say of time"),

@@ -11,6 +11,7 @@ use heardof_campaign::reading::read;
 use heardof_certify::planted::SORTS_APART;
 use heardof_check::planted as check;
 use heardof_core::ir::Algorithm;
+use heardof_logic::planted::{CHOICE_DRAWN_OUT, PHASE_IS_COUNT};
 use heardof_prove::planted as prove;
 use heardof_sim::planted as sim;
 use std::io::{BufRead, BufReader};
@@ -62,6 +63,8 @@ impl Planted {
         check::plant(if let Planted::Check(bug) = self { Some(bug) } else { None });
         prove::plant(if let Planted::Prove(bug) = self { Some(bug) } else { None });
         sim::plant(if let Planted::Simulate(bug) = self { Some(bug) } else { None });
+        CHOICE_DRAWN_OUT.store(prove::planted(prove::Bug::ChoiceDrawnOut), Ordering::Relaxed);
+        PHASE_IS_COUNT.store(prove::planted(prove::Bug::PhaseIsCount), Ordering::Relaxed);
         SORTS_APART.store(matches!(self, Planted::Certify), Ordering::Relaxed);
     }
 }

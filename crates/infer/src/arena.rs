@@ -8,6 +8,7 @@ use heardof_core::ir::Algorithm;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::finite::evaluate::holds;
 use heardof_prove::finite::{Model, Outcome, Sizes, search};
+use heardof_prove::origin::Origin;
 use heardof_prove::solver::{Choice, Options, Solver, SolverError};
 use heardof_prove::term::{Term, Terms};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,14 +69,14 @@ impl Arena {
             ["initial", item] => item_of(&stem(item)).map(|item| (&mut self.first, Ok(item))),
             ["inductive", name, item] => round(name).zip(item_of(&stem(item))).map(|(k, item)| (&mut self.rounds[k][1], Ok(item))),
             ["property", name, property] => {
-                let step = condition.hypotheses.iter().any(|h| h.label.starts_with("round "));
+                let step = condition.hypotheses.iter().any(|h| matches!(h.origin(), Origin::Round(_)));
                 round(name).map(|k| (&mut self.rounds[k][usize::from(step)], Err(stem(property))))
             }
             _ => None,
         };
         let Some((stage, what)) = stage else { return };
         for h in &condition.hypotheses {
-            match h.label.strip_prefix("invariant ").and_then(item_of) {
+            match h.origin().invariant().and_then(item_of) {
                 Some(item) => drop(self.here.insert(item, h.formula)),
                 None if !stage.common.contains(&h.formula) => stage.common.push(h.formula),
                 None => {}

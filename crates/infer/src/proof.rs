@@ -89,13 +89,13 @@ impl Search<'_> {
             let candidate = self.candidates.iter().find(|c| c.name == name);
             candidate.is_some_and(|c| TEMPLATES[c.template].name == "inputs")
         };
-        let speaks = |label: &str| label.strip_prefix("invariant ").is_some_and(inputs);
+        let speaks = |h: &condition::Hypothesis| h.origin().invariant().is_some_and(inputs);
         let mut light = problem.clone();
         light.conditions.retain(|c| {
             let goal = c.name.rsplit('/').next().map_or("", stem);
-            c.kind == condition::Kind::Inductive && !inputs(goal) && c.hypotheses.iter().any(|h| speaks(&h.label))
+            c.kind == condition::Kind::Inductive && !inputs(goal) && c.hypotheses.iter().any(speaks)
         });
-        light.conditions.iter_mut().for_each(|c| c.hypotheses.retain(|h| !speaks(&h.label)));
+        light.conditions.iter_mut().for_each(|c| c.hypotheses.retain(|h| !speaks(h)));
         light
     }
 

@@ -21,7 +21,7 @@ use std::fmt::Write;
 
 /// The text of a condition.
 pub fn text(terms: &Terms, condition: &Condition) -> String {
-    let mut page = Page { terms, lines: BTreeMap::new(), variables: BTreeMap::new(), out: String::new() };
+    let mut page = Printer { terms, lines: BTreeMap::new(), variables: BTreeMap::new(), out: String::new() };
     for hypothesis in &condition.hypotheses {
         let line = page.line(hypothesis.formula);
         page.write(format_args!("assume {line}"));
@@ -31,14 +31,14 @@ pub fn text(terms: &Terms, condition: &Condition) -> String {
     page.out
 }
 
-struct Page<'a> {
+struct Printer<'a> {
     terms: &'a Terms,
     lines: BTreeMap<Term, usize>,
     variables: BTreeMap<Var, usize>,
     out: String,
 }
 
-impl Page<'_> {
+impl Printer<'_> {
     fn write(&mut self, line: std::fmt::Arguments<'_>) {
         // Writing to a string does not fail.
         let _ = writeln!(self.out, "{line}");

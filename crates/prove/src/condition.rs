@@ -3,6 +3,7 @@
 //! A condition is **valid** when `hypotheses ∧ ¬goal` has no model for any n ≥ 1. [`crate::term::Terms`] of the problem hold the formulas of all
 //! its conditions, so that conditions of one round share their transition relation.
 
+use crate::origin::Origin;
 use crate::term::{Term, Terms};
 use crate::ways::Ways;
 
@@ -32,6 +33,13 @@ pub struct Hypothesis {
     pub label: String,
     /// The formula.
     pub formula: Term,
+}
+
+impl Hypothesis {
+    /// Where it comes from.
+    pub fn origin(&self) -> Origin<'_> {
+        Origin::of(&self.label)
+    }
 }
 
 /// One verification condition.

@@ -1,44 +1,36 @@
 //! Proofs for every n: the verification conditions of an algorithm, discharged by an SMT solver.
 //!
-//! * [`term`]: typed formulas with sets and cardinalities; [`condition`]: what is to be proved; [`canonical`]: as text to compare
-//! * [`clause`]: formulas as clauses; [`ground`]: the engine that instantiates and counts
-//! * [`lower`]: from the text of an algorithm to its conditions
-//! * [`prove`]: all conditions of a problem; [`vacuity`]: whether their hypotheses can be true
-//! * [`minimal`]: proofs cut down; [`explain`]: proofs in words; [`certificate`]: proofs as text that somebody else can check
-//! * [`effort`]: how the work of an attempt is counted and limited
-//! * [`solver`]: the process that runs an SMT solver; [`sexp`]: what it and SMT-LIB files are written in
-//! * [`solve`]: the answer to an SMT-LIB file
-//! * [`finite`]: models with few processes; [`refutation`]: what such a model of a refuted condition says to a person
-//! * [`smtlib`]: SMT-LIB files read and written
+//! | module | has |
+//! |---|---|
+//! | [`lower`], [`condition`], [`origin`] | the conditions of a text, and where their hypotheses come from |
+//! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
+//! | [`vacuity`] | whether hypotheses can be true |
+//! | [`minimal`], [`explain`], [`certificate`] | a proof cut down, in words, and as text that another program can check |
+//! | [`refutation`] | a counterexample in words |
+//! | [`canonical`] | conditions as text to compare |
+//!
+//! Formulas and solvers are in [`heardof_logic`].
 
 pub mod canonical;
 pub mod certificate;
-pub mod clause;
-pub mod clock;
 pub mod condition;
-pub mod effort;
-mod eliminate;
 pub mod explain;
-pub mod finite;
-pub mod ground;
 pub mod lower;
 pub mod minimal;
 #[cfg(test)]
 #[path = "../tests/support/not_tested.rs"]
 mod not_tested;
-mod pieces;
+pub mod origin;
 #[cfg(not(feature = "canaries"))]
 mod planted;
 #[cfg(feature = "canaries")]
 pub mod planted;
+mod portfolio;
 pub mod prove;
 pub mod refutation;
-pub mod sexp;
 pub mod slice;
-pub mod smtlib;
-pub mod solve;
-pub mod solver;
-mod steps;
-pub mod term;
 pub mod vacuity;
 pub mod ways;
+
+pub use heardof_logic::{clause, clock, effort, finite, ground, sexp, smtlib, solve, solver, term};
+use heardof_logic::{eliminate, pieces};

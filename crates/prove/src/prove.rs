@@ -5,6 +5,8 @@
 //! passes that take longer and longer. Each attempt begins in a fresh solver state with terms of its own, so that the outcome does not
 //! depend on which condition ran before, nor on the number of threads.
 
+mod steps;
+
 use crate::certificate;
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
@@ -12,11 +14,12 @@ use crate::condition::{Condition, Hypothesis, Kind, Problem};
 use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Fact, Figures, Options, Outcome};
+use crate::origin::Origin;
 use crate::pieces;
+use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, PARAMETRIC, PASS, STEPS};
 use crate::slice::Slice;
 use crate::solve::{Refutation, quantified};
 use crate::solver::{self, Choice, Solver, SolverError};
-use crate::steps::Steps;
 use crate::term::{Term, Terms};
 use crate::ways::Way;
 use std::cmp::Reverse;
@@ -24,6 +27,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
+use steps::Steps;
 
 /// How to prove.
 #[derive(Clone, Debug)]
@@ -170,96 +174,20 @@ fn solver_options(seed: u32, limit: Duration) -> solver::Options {
     solver::Options { seed, limit, cores: true, logic: None, ..solver::Options::default() }
 }
 
-/// A way to try.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Attempt {
-    /// Proofs of the condition's steps.
-    Rounds,
-    /// The solver's own quantifiers.
-    Quantified,
-    /// A counterexample with at most so many processes.
-    Finite(u32),
-    /// A counterexample with many processes, when the engine has found no contradiction: what is wrong may take two faulty processes out
-    /// of n > 5·f, but each question takes a second.
-    Large,
-    /// A counterexample with as many processes as leave the thresholds least room, if these are more than the others look at.
-    Tight,
-    /// The ground engine, perhaps with fewer hypotheses.
-    Ground(Slice, Manner),
-    /// The ground engine with the pieces of hypotheses that suffice for so many processes, when there are such.
-    Core(u32, Manner),
-}
-
 /// The label of the last assumption.
 const NEGATED_GOAL: &str = "negated goal";
 
-/// How the ground engine searches.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Manner {
-    /// As it is.
-    Plain,
-    /// With counted sets of old terms first: see [`Options::counted`].
-    Heavy,
-    /// With few instances for each model: see [`Options::most`].
-    Few,
-    /// With more witnesses: see [`Options::strict_witnesses`].
-    Strict,
-}
-
-/// What is tried before all else where the text has lemmas.
-pub(crate) const BY_LEMMAS: (Attempt, u32) = (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4);
-/// What is tried first where the goal does not count: most such conditions take a few hundredths of a second, and for the others it
-/// matters most to leave out what is not needed.
-pub(crate) const FIRST: [(Attempt, u32); 2] = [(Attempt::Ground(Slice::Universal, Manner::Plain), 1), (Attempt::Core(2, Manner::Heavy), 3)];
-/// What is tried then where a number is a parameter: two or three processes tell little, as n > 4·f leaves no room for f = 1 then.
-/// Elsewhere nobody asks about four, which takes a second.
-pub(crate) const PARAMETRIC: [(Attempt, u32); 3] =
-    [(Attempt::Ground(Slice::Universal, Manner::Plain), 20), (Attempt::Core(4, Manner::Heavy), 24), (Attempt::Large, 160)];
 /// The sizes of [`Attempt::Large`].
 const LARGE: Sizes = Sizes { from: 5, to: 12 };
+
 /// How the engine says that it has found none.
 const SATURATED: &str = "no contradiction up to level";
-/// One pass of attempts, with their shares of its time. Passes follow each other, each with another seed and [`GROWTH`] times as long,
-/// until the time is up: most conditions need a fraction of a second, and the random factor is large, so that a restart pays.
-pub(crate) const PASS: [(Attempt, u32); 14] = [
-    (Attempt::Ground(Slice::Universal, Manner::Plain), 20),
-    (Attempt::Core(2, Manner::Plain), 4),
-    (Attempt::Core(3, Manner::Plain), 4),
-    (Attempt::Ground(Slice::Spoken, Manner::Heavy), 8),
-    (Attempt::Ground(Slice::Universal, Manner::Heavy), 40),
-    (Attempt::Quantified, 4),
-    (Attempt::Finite(2), 4),
-    (Attempt::Ground(Slice::All, Manner::Plain), 8),
-    (Attempt::Finite(4), 8),
-    (Attempt::Tight, 12),
-    (Attempt::Ground(Slice::All, Manner::Heavy), 8),
-    (Attempt::Ground(Slice::Spoken, Manner::Few), 8),
-    (Attempt::Ground(Slice::All, Manner::Few), 8),
-    (Attempt::Ground(Slice::Spoken, Manner::Strict), 8),
-];
-/// What each pass begins with where a condition has steps, which share the time.
-pub(crate) const STEPS: (Attempt, u32) = (Attempt::Rounds, 40);
-/// One share of the first pass.
-pub(crate) const SHARE: Duration = Duration::from_millis(125);
-pub(crate) const GROWTH: u32 = 3;
 /// How many times as much work as the first time a known way may take: another version of the solver may need more, and everything else takes
 /// longer still.
 const PATIENCE: u32 = 4;
 
 /// The least that an attempt counts for, whatever it finds out.
 const ATTEMPT: Duration = Duration::from_millis(1);
-
-impl Manner {
-    fn options(self, budget: Duration) -> Options {
-        let plain = Options { budget, ..Options::default() };
-        match self {
-            Manner::Plain => plain,
-            Manner::Heavy => plain.heavy(),
-            Manner::Few => Options { most: 8, ..plain },
-            Manner::Strict => Options { strict_witnesses: true, ..plain },
-        }
-    }
-}
 
 /// What conditions have in common.
 #[derive(Clone, Copy)]
@@ -296,13 +224,13 @@ pub(crate) fn one(
     let refuted = Hypothesis { label: NEGATED_GOAL.into(), formula: terms.not(condition.goal) };
     let mut assumptions = condition.hypotheses.clone();
     assumptions.push(refuted.clone());
-    let mut pieces = pieces::pieces(&mut terms, &condition.hypotheses);
+    let mut pieces = in_pieces(&mut terms, &condition.hypotheses);
     pieces.push(refuted);
     let mut first = if counts(&terms, condition.goal) { vec![] } else { FIRST.to_vec() };
-    if assumptions.iter().any(|h| h.label.starts_with("lemma ")) {
+    if assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))) {
         first.insert(0, BY_LEMMAS);
     }
-    let parametric = assumptions.iter().any(|h| h.label.starts_with("resilience "));
+    let parametric = assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_)));
     let parametric: &[(Attempt, u32)] = if parametric { &PARAMETRIC } else { &[] };
     first.extend_from_slice(parametric);
     let task = Task { terms, assumptions, pieces, condition, context, settings, meter: solvers[0].effort().meter() };
@@ -527,4 +455,14 @@ impl Proof {
             _ => vec![],
         }
     }
+}
+
+/// The pieces of some hypotheses, each with the label of what it is a piece of.
+fn in_pieces(terms: &mut Terms, hypotheses: &[Hypothesis]) -> Vec<Hypothesis> {
+    let mut all = Vec::new();
+    for hypothesis in hypotheses {
+        let parts = pieces::cut(terms, hypothesis.formula);
+        all.extend(parts.into_iter().map(|formula| Hypothesis { label: hypothesis.label.clone(), formula }));
+    }
+    all
 }

@@ -19,6 +19,7 @@ pub use replay::{Replay, replay};
 use crate::condition::{Condition, Problem};
 use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
+use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::term::{Role, Sort, Term, Wording};
 use heardof_core::ir::Algorithm;
@@ -50,7 +51,7 @@ pub fn explain(problem: &Problem, algorithm: &Algorithm, condition: &Condition, 
         Ok(None) => Err("the goal holds".into()),
         Err(why) => Err(why.to_string()),
     };
-    let assumed = |h: &&crate::condition::Hypothesis| h.label.starts_with("invariant ");
+    let assumed = |h: &&crate::condition::Hypothesis| matches!(h.origin(), Origin::Invariant(_));
     let invariants: Vec<Term> = condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
     let uses = Uses::new(problem, algorithm, condition, &invariants);
     Explanation {
@@ -59,7 +60,7 @@ pub fn explain(problem: &Problem, algorithm: &Algorithm, condition: &Condition, 
         broken,
         unmentioned: uses.unmentioned(),
         unrelated: uses.unrelated(),
-        invariants: condition.hypotheses.iter().filter(assumed).map(|h| h.label["invariant ".len()..].to_string()).collect(),
+        invariants: condition.hypotheses.iter().filter_map(|h| h.origin().invariant()).map(String::from).collect(),
     }
 }
 
@@ -155,7 +156,7 @@ impl Uses {
             found.map(|field| field.name.to_string()).collect()
         };
         // A goal before the round is about what the invariants say; one after it, about what the round reads.
-        let rounds = condition.hypotheses.iter().filter(|h| h.label.starts_with("round ")).map(|h| h.formula);
+        let rounds = condition.hypotheses.iter().filter(|h| matches!(h.origin(), Origin::Round(_))).map(|h| h.formula);
         Uses {
             used: fields(&rounds.chain([condition.goal]).collect::<Vec<_>>()),
             aimed: fields(&[condition.goal]),

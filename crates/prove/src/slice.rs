@@ -4,23 +4,12 @@
 //! does the round. [`Slice::Spoken`] leaves it out. "The estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two
 //! processes along, with all their heard-of sets; [`Slice::Universal`] does without.
 
+pub use crate::portfolio::Slice;
+
 use crate::condition::{Condition, Hypothesis};
+use crate::origin::Origin;
 use crate::term::{Fun, Node, Role, Sort, Term, Terms};
 use std::collections::BTreeSet;
-
-/// A choice of hypotheses; each contains the one before.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Slice {
-    /// Of those of [`Slice::Universal`] the invariants, the lemmas and what is true of sorts and parameters: what follows from lemmas
-    /// needs no look at the round.
-    Lemmas,
-    /// Of those of [`Slice::Spoken`] the ones that do not claim that something exists, and the invariant that the goal is about.
-    Universal,
-    /// All but the invariants with a symbol that neither the goal nor anything but invariants speaks of.
-    Spoken,
-    /// All.
-    All,
-}
 
 impl Slice {
     /// The hypotheses and, last, `refuted`, the negated goal.
@@ -29,12 +18,12 @@ impl Slice {
         let others = hypotheses.iter().filter(|h| !is_invariant(h)).map(|h| h.formula);
         let spoken: BTreeSet<Fun> = others.chain([refuted.formula]).flat_map(|f| given(terms, f)).collect();
         let fits = |h: &&Hypothesis| {
-            let name = h.label.strip_prefix("invariant ").unwrap_or_default();
+            let name = h.origin().invariant().unwrap_or_default();
             let own = condition.name.split(['/', '.']).any(|part| part == name);
             match self {
                 Slice::All => true,
                 Slice::Lemmas if !is_invariant(h) => {
-                    ["lemma ", "sort ", "order ", "resilience "].iter().any(|kind| h.label.starts_with(kind))
+                    matches!(h.origin(), Origin::Lemma(_) | Origin::Sort(_) | Origin::Order(_) | Origin::Resilience(_))
                 }
                 _ if !is_invariant(h) => true,
                 Slice::Spoken => given(terms, h.formula).is_subset(&spoken),
@@ -47,7 +36,7 @@ impl Slice {
 
 /// Something the programmer claims, not what the text does.
 fn is_invariant(hypothesis: &Hypothesis) -> bool {
-    hypothesis.label.starts_with("invariant ")
+    matches!(hypothesis.origin(), Origin::Invariant(_))
 }
 
 /// The functions that do not change from round to round: inputs, heard-of sets.

@@ -3,7 +3,7 @@
 //! Half of the time of a proof goes into attempts that lead nowhere. Which one does is the same every time, as long as the text is: a way says it in a line. It
 //! proves nothing; the attempt is made again, and if it fails, all others follow.
 
-use crate::prove::{Attempt, BY_LEMMAS, FIRST, GROWTH, PARAMETRIC, PASS, SHARE, STEPS};
+use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, GROWTH, PARAMETRIC, PASS, SHARE, STEPS};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;

@@ -11,6 +11,7 @@ use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Pid};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::lower::is_asked;
+use heardof_prove::origin::Origin;
 use heardof_prove::term::Term;
 use std::collections::BTreeSet;
 
@@ -82,10 +83,11 @@ impl Judged<'_> {
     fn hypotheses(&mut self, scene: &Scene, model: &Model) -> Result<(), String> {
         let (a, terms) = (self.algorithm, &self.problem.terms);
         let round = &a.rounds[scene.k].name;
-        let kinds = ["invariant ", "safety ", "liveness ", "progress ", "resilience "];
-        let spec = |label: &str| {
-            let name = kinds.iter().find_map(|kind| label.strip_prefix(kind))?;
-            a.specs.iter().position(|s| s.name == name)
+        let spec = |origin: Origin<'_>| match origin {
+            Origin::Invariant(name) | Origin::Safety(name) | Origin::Liveness(name) | Origin::Progress(name) | Origin::Resilience(name) => {
+                a.specs.iter().position(|s| s.name == name)
+            }
+            _ => None,
         };
         // In a condition over several rounds a predicate may speak of a later one, and not show it.
         let here = |c: &&Condition| c.name.contains(&format!("/{round}/")) && boundary(a, c).0 == scene.k && boundary(a, c).1 <= 1;
@@ -95,10 +97,10 @@ impl Judged<'_> {
             if later || !seen.insert(hypothesis.formula) {
                 continue;
             }
-            if hypothesis.label.starts_with("sort ") {
+            if matches!(hypothesis.origin(), Origin::Sort(_)) {
                 self.compare(&hypothesis.label, &[hypothesis.formula], model, scene, Some(true))?;
             }
-            let Some(spec) = spec(&hypothesis.label) else { continue };
+            let Some(spec) = spec(hypothesis.origin()) else { continue };
             let subject = match a.specs[spec].speaks {
                 Speaks::State => Subject::State(&scene.system),
                 Speaks::Heard => Subject::Heard(&scene.ho),
@@ -147,7 +149,7 @@ impl Judged<'_> {
     fn enforced(&mut self, scene: &Scene, model: &Model) -> Result<(), String> {
         let round = &self.algorithm.rounds[scene.k].name;
         for condition in self.problem.conditions.iter().filter(|c| c.name.starts_with("enforced/") && c.name.ends_with(round)) {
-            let Some(said) = condition.hypotheses.iter().find(|h| h.label.starts_with("nobody blocks")) else { continue };
+            let Some(said) = condition.hypotheses.iter().find(|h| matches!(h.origin(), Origin::Unblocked(_))) else { continue };
             let blocking = scene.ho.active.iter().map(|p| scene.blocks(*p)).collect::<Option<Vec<bool>>>();
             self.compare(&said.label, &[said.formula], model, scene, blocking.map(|all| !all.contains(&true)))?;
         }
@@ -162,7 +164,7 @@ impl Judged<'_> {
             scene.system.now.clone_from(&scene.system.first);
         }
         let initial = self.problem.conditions.iter().find(|c| c.name.starts_with("initial/"))?;
-        let first = initial.hypotheses.iter().find(|h| h.label == "initial states")?;
+        let first = initial.hypotheses.iter().find(|h| h.origin() == Origin::InitialStates)?;
         let mut model = scene.model(terms, dice)?;
         let mut found = true;
         for (p, open) in scene.tell_copy(terms, &mut model, 0, dice).into_iter().enumerate() {
@@ -193,7 +195,7 @@ impl Judged<'_> {
             .conditions
             .iter()
             .flat_map(|c| &c.hypotheses)
-            .filter(|h| h.label.starts_with("axiom "))
+            .filter(|h| matches!(h.origin(), Origin::Axiom(_)))
             .map(|h| h.formula)
             .collect();
         for fun in symbols(terms, formulas) {

@@ -7,6 +7,7 @@ use crate::dice::Dice;
 use heardof_core::Machine;
 use heardof_core::ir::Algorithm;
 use heardof_prove::condition::{Condition, Hypothesis, Problem};
+use heardof_prove::origin::Origin;
 use heardof_prove::term::{Fun, Terms};
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ const PHASES: usize = 4;
 /// name.
 pub fn boundary(algorithm: &Algorithm, condition: &Condition) -> (usize, usize) {
     let number = |name: &str| algorithm.rounds.iter().position(|r| r.name == name);
-    let assumed = |h: &Hypothesis| number(h.label.strip_prefix("round ").or(h.label.strip_prefix("frame "))?);
+    let assumed = |h: &Hypothesis| number(h.origin().round()?);
     let all: BTreeSet<usize> = condition.hypotheses.iter().filter_map(assumed).collect();
     let named = condition.name.split('/').find_map(number).unwrap_or(0);
     (all.first().copied().unwrap_or(named), all.len())
@@ -50,11 +51,11 @@ pub fn settle(terms: &Terms, model: &mut Model, open: &[Fun], p: usize, formulas
 fn model(problem: &Problem, condition: &Condition, scenes: &[Scene], dice: &mut Dice) -> Option<Result<Model, String>> {
     let terms = &problem.terms;
     let mut model = scenes[0].model(terms, dice)?;
-    let axioms: Vec<&Hypothesis> = condition.hypotheses.iter().filter(|h| h.label.starts_with("axiom ")).collect();
+    let axioms: Vec<&Hypothesis> = condition.hypotheses.iter().filter(|h| matches!(h.origin(), Origin::Axiom(_))).collect();
     for (step, scene) in scenes.iter().enumerate().skip(1) {
         let open = scene.tell_copy(terms, &mut model, step, dice);
         let round = &scene.machine.algorithm().rounds[scenes[step - 1].k].name;
-        let relation = |h: &&Hypothesis| h.label == format!("round {round}") || h.label == format!("frame {round}");
+        let relation = |h: &&Hypothesis| h.origin().round() == Some(round);
         let relation: Vec<&Hypothesis> = condition.hypotheses.iter().filter(relation).collect();
         let used: BTreeSet<Fun> = relation.iter().flat_map(|h| mentioned(terms, h)).collect();
         let own: Vec<&Hypothesis> =

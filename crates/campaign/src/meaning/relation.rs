@@ -7,6 +7,7 @@ use super::symbols;
 use crate::dice::Dice;
 use heardof_core::{Datum, Machine};
 use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::origin::Origin;
 use heardof_prove::term::{Fun, Node, Term, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,18 +44,17 @@ fn equations(terms: &Terms, t: Term, process: Option<Var>, seen: &mut BTreeSet<T
 impl<'a> Relation<'a> {
     /// The relation of a round, as the conditions on it assume it; none where no condition does.
     pub fn of(problem: &'a Problem, round: &str) -> Option<Relation<'a>> {
-        let labels = [format!("round {round}"), format!("frame {round}")];
         let prefixes = ["property", "inductive", "lemma"].map(|kind| format!("{kind}/{round}/"));
         let says = |c: &&Condition| {
-            prefixes.iter().any(|prefix| c.name.starts_with(prefix)) && c.hypotheses.iter().any(|h| labels.contains(&h.label))
+            prefixes.iter().any(|prefix| c.name.starts_with(prefix)) && c.hypotheses.iter().any(|h| h.origin().round() == Some(round))
         };
         let condition = problem.conditions.iter().find(says)?;
-        let labelled = |wanted: &dyn Fn(&str) -> bool| -> Vec<Term> {
-            condition.hypotheses.iter().filter(|h| wanted(&h.label)).map(|h| h.formula).collect()
+        let formulas = |wanted: &dyn Fn(Origin<'_>) -> bool| -> Vec<Term> {
+            condition.hypotheses.iter().filter(|h| wanted(h.origin())).map(|h| h.formula).collect()
         };
-        let parts = labelled(&|l| labels.iter().any(|label| label == l));
+        let parts = formulas(&|origin| origin.round() == Some(round));
         // The size of the smallest heard-of set is a matter of predicates.
-        let axioms = labelled(&|l| l.starts_with("axiom ") && l != "axiom min_len");
+        let axioms = formulas(&|origin| matches!(origin, Origin::Axiom(name) if name != "min_len"));
         let read = symbols(&problem.terms, &parts);
         let mentioned = symbols(&problem.terms, &[parts.clone(), axioms.clone()].concat());
         let mut equals = BTreeMap::new();

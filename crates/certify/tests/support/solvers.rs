@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-#[path = "../../../prove/src/solver/fetch.rs"]
+#[path = "../../../logic/src/solver/fetch.rs"]
 mod fetch;
 #[path = "../../../prove/tests/support/not_tested.rs"]
 mod not_tested;

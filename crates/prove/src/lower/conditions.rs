@@ -6,6 +6,7 @@ use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, Hypothesis, Kind, Problem};
 use crate::eliminate::eliminate;
+use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::term::{Fun, Node, Sort, Term, Terms};
 use crate::ways::Ways;
@@ -204,8 +205,8 @@ impl<'a> Assembly<'a> {
         self.assume_specs(draft, "liveness", good, place);
         let relation = self.relation(k, step)?;
         let name = &self.algorithm.rounds[k].name;
-        draft.assume(format!("round {name}"), relation.round);
-        draft.assume(format!("frame {name}"), relation.frame);
+        draft.assume(Origin::Round(name).to_string(), relation.round);
+        draft.assume(Origin::Frame(name).to_string(), relation.frame);
         Ok(())
     }
     /// Whoever halted hears nobody and is heard by nobody: a fact about the heard-of sets of a round.
@@ -228,7 +229,7 @@ impl<'a> Assembly<'a> {
         let both = terms.and([receives, sends]);
         let body = terms.implies(heard, both);
         let formula = terms.forall(&[vp, vq], body);
-        self.world.facts.push(Fact { about, label: "axiom halted".into(), formula });
+        self.world.facts.push(Fact { about, label: Origin::Axiom("halted").to_string(), formula });
         Ok(())
     }
 
@@ -287,7 +288,7 @@ impl<'a> Assembly<'a> {
             let rounds = terms.times(self.algorithm.rounds.len() as i64, phase);
             let number = terms.add([rounds, at]);
             let formula = terms.eq(round, number);
-            condition.hypotheses.push(Hypothesis { label: "sort round".into(), formula });
+            condition.hypotheses.push(Hypothesis { label: Origin::Sort("round").to_string(), formula });
         }
         Ok(())
     }
@@ -296,7 +297,7 @@ impl<'a> Assembly<'a> {
     pub(super) fn initial(&mut self) {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume("initial states".into(), formula),
+            Ok(formula) => draft.assume(Origin::InitialStates.to_string(), formula),
             Err(trouble) => return self.gap_at("initial", "init", &trouble),
         }
         let initial = self.of_kind(|kind| *kind == ir::Kind::Initial);
@@ -337,7 +338,7 @@ impl<'a> Assembly<'a> {
                 let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::Step(Place::HERE, there)), Err);
                 self.prove(&format!("lemma/{}/{name}", round.name), Kind::Property, &draft, goal.clone(), name);
                 match goal {
-                    Ok(formula) => draft.assume(format!("lemma {name}"), formula),
+                    Ok(formula) => draft.assume(Origin::Lemma(name).to_string(), formula),
                     Err(_) => draft.misses(name),
                 }
             }
@@ -366,7 +367,7 @@ impl<'a> Assembly<'a> {
         for spec in self.lemmas(k) {
             // One that cannot be said is reported where it is to be proved.
             match self.spec(spec, Subject::Step(after(step, false), after(step + 1, ends))) {
-                Ok(formula) => draft.assume(format!("lemma {}", self.name(spec)), formula),
+                Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)).to_string(), formula),
                 Err(_) => draft.misses(self.name(spec)),
             }
         }

@@ -15,6 +15,7 @@ use super::rounds::nobody_blocks;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
 use crate::condition::Kind;
+use crate::origin::Origin;
 use crate::planted::{Bug, planted};
 use crate::term::Sort;
 use heardof_core::ir::{Boundary, Function, Kind as Mark, Node, Pos, Speaks};
@@ -99,7 +100,7 @@ impl<'a> Assembly<'a> {
     fn starting(&mut self) -> Draft {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume("initial states".into(), formula),
+            Ok(formula) => draft.assume(Origin::InitialStates.to_string(), formula),
             Err(_) => draft.misses("init"),
         }
         draft
@@ -160,7 +161,7 @@ impl<'a> Assembly<'a> {
                 let mut draft = self.draft(k);
                 let goal = match nobody_blocks(&mut self.world, round) {
                     Ok((formula, _)) => {
-                        draft.assume(format!("nobody blocks in {}", round.name), formula);
+                        draft.assume(Origin::Unblocked(&round.name).to_string(), formula);
                         self.spec(spec, Subject::At(Place::HERE))
                     }
                     Err(trouble) => Err(trouble),

@@ -16,6 +16,7 @@ use super::eval::Eval;
 use super::symbols::{ELEMENT, LATTICE};
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
+use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Algorithm, Expr, Node};
@@ -73,12 +74,12 @@ fn without(sort: &Data, lattices: &[Data]) -> Data {
 impl World<'_> {
     /// The order of the lattice.
     fn below(&mut self) -> Fun {
-        if let Some(below) = self.below {
+        if let Some(below) = self.lattice.below {
             return below;
         }
         let terms = &mut self.terms;
         let about = terms.declare("below", &[LATTICE, LATTICE], Sort::Bool, Role::Aggregate);
-        self.below = Some(about);
+        self.lattice.below = Some(about);
         let variables = ["a", "b", "c"].map(|name| terms.variable(name, LATTICE));
         let [a, b, c] = variables.map(|v| terms.var(v));
         let [aa, ab, ba, bc, ac] = [[a, a], [a, b], [b, a], [b, c], [a, c]].map(|pair| terms.app(about, &pair));
@@ -88,7 +89,7 @@ impl World<'_> {
         let laws = [(1, "reflexive", aa), (2, "antisymmetric", antisymmetric), (3, "transitive", transitive)];
         for (count, law, body) in laws {
             let formula = self.terms.forall(&variables[..count], body);
-            self.facts.push(Fact { about, label: format!("order {law}"), formula });
+            self.facts.push(Fact { about, label: Origin::Order(law).to_string(), formula });
         }
         about
     }
@@ -123,7 +124,7 @@ impl<'a> Eval<'_, 'a> {
         let body = terms.and([a_joined, b_joined, least]);
         let formula = terms.forall(&variables, body);
         let formula = terms.renamed(formula);
-        self.world.facts.push(Fact { about, label: "axiom join".into(), formula });
+        self.world.facts.push(Fact { about, label: Origin::Axiom("join").to_string(), formula });
         Ok(Value::Scalar(joined))
     }
 }

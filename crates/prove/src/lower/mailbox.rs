@@ -18,6 +18,7 @@ use super::simplify::{mentions, non_empty, under};
 use super::symbols::{Declared, LATTICE, Symbols};
 use super::value::{Fit, Mailbox, Value, at_most, equal, less};
 use super::world::{Fact, Lowered, World};
+use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms, Var};
 use heardof_core::ir::{Expr, Lambda, Pos, Round};
 
@@ -237,7 +238,7 @@ impl<'a> Eval<'_, 'a> {
         let formula = terms.renamed(formula);
         let mut leaves = vec![];
         symbols.leaves(&mut leaves);
-        let label = format!("axiom {name}");
+        let label = Origin::Axiom(name).to_string();
         self.world.facts.extend(leaves.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
         let some = match qualifies {
             Some(qualifies) => {
@@ -334,22 +335,22 @@ impl<'a> Eval<'_, 'a> {
             return self.chosen(at, "join", &all, Choice::Join);
         }
         // What is the same join, of first states for instance, wherever it is said, is the same symbol.
-        let canonical = match self.world.joining {
+        let canonical = match self.world.lattice.joining {
             Some(variable) => variable,
-            None => *self.world.joining.insert(self.world.terms.variable("i", Sort::Process)),
+            None => *self.world.lattice.joining.insert(self.world.terms.variable("i", Sort::Process)),
         };
         let terms = &mut self.world.terms;
         let c = terms.var(canonical);
         let payload = all.payload.map(&mut |t| terms.substitute(t, &[(i, c)]));
         let all = Mailbox { sender: canonical, guard: terms.substitute(guard, &[(i, c)]), payload: Box::new(payload) };
-        if let Some((_, joined)) = self.world.joins.iter().find(|(known, _)| *known == all) {
+        if let Some((_, joined)) = self.world.lattice.joins.iter().find(|(known, _)| *known == all) {
             return Ok(joined.clone());
         }
         // What is known on this path is not known where the symbol is met again.
         let known = std::mem::take(&mut self.known);
         let joined = self.chosen(at, "join", &all, Choice::Join);
         self.known = known;
-        self.world.joins.push((all, joined.clone()?));
+        self.world.lattice.joins.push((all, joined.clone()?));
         joined
     }
 

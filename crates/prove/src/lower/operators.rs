@@ -7,6 +7,7 @@ use super::eval::{Eval, trouble};
 use super::faults::Faults;
 use super::value::{Value, at_most, equal, less};
 use super::world::{Fact, Lowered};
+use crate::origin::Origin;
 use crate::planted::{Bug, planted};
 use crate::term::{Node as TermNode, Role, Sort, Term};
 use heardof_core::ir::widths::word_of;
@@ -118,7 +119,7 @@ impl<'a> Eval<'_, 'a> {
         let (below, above) = (terms.le(multiple, a), terms.lt(a, next));
         let body = terms.and([below, above]);
         let formula = terms.forall(&variables, body);
-        self.world.facts.push(Fact { about, label: "axiom division".into(), formula });
+        self.world.facts.push(Fact { about, label: Origin::Axiom("division").to_string(), formula });
         quotient
     }
 
@@ -270,7 +271,7 @@ impl<'a> Eval<'_, 'a> {
                 let phase = terms.app(about, &[k]);
                 let same = terms.eq(phase, k);
                 let formula = terms.forall(&[variable], same);
-                self.world.facts.push(Fact { about, label: "axiom phase_of".into(), formula });
+                self.world.facts.push(Fact { about, label: Origin::Axiom("phase_of").to_string(), formula });
                 self.world.rotations.insert("phase_of".into(), about);
                 about
             }

@@ -12,6 +12,7 @@ use super::operators::lambda;
 use super::simplify::{direction, holds_of_sizes, mentions};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place};
+use crate::origin::Origin;
 use crate::term::{Node as TermNode, Role, Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Expr, Lambda, Pat, Pos};
@@ -311,7 +312,7 @@ impl<'a> Eval<'_, 'a> {
             let body = terms.and([then, by_all]);
             let same = terms.eq(now, body);
             let formula = terms.forall(&[variable], same);
-            self.world.facts.push(Fact { about, label: "round kernel".into(), formula });
+            self.world.facts.push(Fact { about, label: Origin::Round("kernel").to_string(), formula });
         }
         Ok(kernel)
     }
@@ -357,7 +358,7 @@ impl<'a> Eval<'_, 'a> {
         let is = |terms: &mut Terms, size| terms.eq(least, size);
         let (below, is) = (self.each_size(ho, true, &below)?, self.each_size(ho, false, &is)?);
         let formula = self.terms().and([below, is]);
-        self.world.facts.push(Fact { about, label: "axiom min_len".into(), formula });
+        self.world.facts.push(Fact { about, label: Origin::Axiom("min_len").to_string(), formula });
         Ok(least)
     }
     /// Something of the size of every heard-of set, and of n if all processes have halted; or of some such size.

@@ -11,6 +11,7 @@ use super::eval::{Eval, trouble};
 use super::symbols::Symbols;
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
+use crate::origin::Origin;
 use crate::term::{Fun, Node as TermNode, Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::SortError;
@@ -128,7 +129,7 @@ impl World<'_> {
             let formula = terms.forall(&variables, body);
             let formula = terms.renamed(formula);
             if !super::value::is_true(terms, formula) {
-                self.facts.push(Fact { about, label: format!("sort {}", terms.symbol(about).name), formula });
+                self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
             }
         }
     }
@@ -142,7 +143,7 @@ impl World<'_> {
                 let about = terms.declare("zero", &[], Sort::Value, Role::Given);
                 let (constant, zero) = (terms.constant(about), terms.int(0));
                 let formula = terms.eq(constant, zero);
-                self.facts.push(Fact { about, label: "axiom zero".into(), formula });
+                self.facts.push(Fact { about, label: Origin::Axiom("zero").to_string(), formula });
                 self.rotations.insert("zero".into(), about);
                 about
             }

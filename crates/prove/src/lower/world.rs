@@ -10,6 +10,7 @@
 use super::faults::{Corruption, Faults};
 use super::symbols::{Declared, Symbols};
 use super::value::{Fit, Mailbox, Value};
+use crate::origin::Origin;
 use crate::planted::{Bug, planted};
 use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
@@ -66,6 +67,16 @@ pub(super) struct Shape {
     pub(super) fields: Vec<&'static str>,
 }
 
+/// The symbols of lattices that formulas have used.
+#[derive(Default)]
+pub(super) struct LatticeSymbols {
+    /// The order.
+    pub(super) below: Option<Fun>,
+    /// The joins over all processes, and the variable that they are over.
+    pub(super) joins: Vec<(Mailbox, Value)>,
+    pub(super) joining: Option<Var>,
+}
+
 /// Everything that the formulas of an algorithm share.
 pub(super) struct World<'a> {
     pub(super) algorithm: &'a Algorithm,
@@ -82,11 +93,7 @@ pub(super) struct World<'a> {
     pub(super) coordinator: Option<Fun>,
     /// Other functions that the text may use outside of `coordinator`, by name: `rotate`, `successor`, `phase_of`.
     pub(super) rotations: BTreeMap<String, Fun>,
-    /// The order of lattices, if some formula spoke of it.
-    pub(super) below: Option<Fun>,
-    /// The joins over all processes that have a symbol, and the variable that they are over.
-    pub(super) joins: Vec<(Mailbox, Value)>,
-    pub(super) joining: Option<Var>,
+    pub(super) lattice: LatticeSymbols,
     copies: Vec<Symbols>,
     /// The size of the smallest heard-of set of a round, and where that round begins.
     pub(super) least: BTreeMap<usize, (Fun, Place)>,
@@ -123,9 +130,7 @@ impl<'a> World<'a> {
             follows_coordinator: false,
             coordinator: None,
             rotations: BTreeMap::new(),
-            below: None,
-            joins: vec![],
-            joining: None,
+            lattice: LatticeSymbols::default(),
             copies: vec![state],
             least: BTreeMap::new(),
             numbers: BTreeMap::new(),
@@ -156,7 +161,7 @@ impl<'a> World<'a> {
             }
             let formula = terms.forall(&variables, body);
             let formula = terms.renamed(formula);
-            self.facts.push(Fact { about, label: format!("sort {}", terms.symbol(about).name), formula });
+            self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
         }
     }
 

@@ -30,8 +30,7 @@ const MOST_TIES: usize = 10_000;
 /// Replays the round of a counterexample, if the condition is about exactly one.
 pub fn replay(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model) -> Replay {
     // A round that changes nothing, or nothing else, has one of the two.
-    let of = |label: &str| label.strip_prefix("round ").or(label.strip_prefix("frame ")).map(String::from);
-    let rounds: BTreeSet<String> = condition.hypotheses.iter().filter_map(|h| of(&h.label)).collect();
+    let rounds: BTreeSet<String> = condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
     let [round] = rounds.iter().collect::<Vec<_>>()[..] else {
         return Replay::Not(if rounds.is_empty() { "it shows no round".into() } else { "it shows several rounds".into() });
     };

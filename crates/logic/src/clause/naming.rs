@@ -8,7 +8,7 @@
 //! processes, has `v ∈ C ⇒ φ(i_(v)) ∧ f(i_(v)) = v`, `φ(i) ⇒ f(i) ∈ C` and, as each i has one value, `|C| ≤ |{i | φ(i)}|`.
 
 use super::{Clauses, Definition, Source};
-use crate::planted::{Bug, planted};
+use crate::planted::{CHOICE_DRAWN_OUT, planted};
 use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
 use std::collections::BTreeMap;
 
@@ -114,7 +114,7 @@ impl Clauses {
         let n = terms.n();
         let named = sort.element().is_none() && sort != Sort::Bool && !matches!(terms.node(body), Node::Int(_)) && body != n;
         // A choice with a quantified condition is no ground term: it stays inside, where the definition's clauses take it apart.
-        if free_of_bound && named && (!terms.facts(body).quantified || planted(Bug::ChoiceDrawnOut)) {
+        if free_of_bound && named && (!terms.facts(body).quantified || planted(&CHOICE_DRAWN_OUT)) {
             let k = arguments.iter().position(|&a| a == body).unwrap_or_else(|| {
                 arguments.push(body);
                 arguments.len() - 1

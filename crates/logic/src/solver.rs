@@ -3,8 +3,8 @@
 //! Worked example:
 //!
 //! ```no_run
-//! # fn main() -> Result<(), heardof_prove::solver::SolverError> {
-//! use heardof_prove::solver::{Answer, Choice, Options, Solver};
+//! # fn main() -> Result<(), heardof_logic::solver::SolverError> {
+//! use heardof_logic::solver::{Answer, Choice, Options, Solver};
 //! let mut solver = Solver::start(&Choice::Z3, &Options { logic: Some("QF_LIA".into()), ..Options::default() })?;
 //! solver.send("(declare-fun x () Int)");
 //! solver.send("(assert (< 3 x))");
@@ -20,6 +20,8 @@
 
 mod error;
 mod fetch;
+#[cfg(all(test, unix))]
+mod impostor;
 mod locate;
 mod process;
 #[cfg(test)]

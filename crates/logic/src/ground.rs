@@ -107,7 +107,7 @@ pub struct Lemma {
 
 impl Lemma {
     /// Whether it counts other things than processes.
-    pub(crate) fn of_values(&self, terms: &Terms) -> bool {
+    pub fn of_values(&self, terms: &Terms) -> bool {
         self.sets.iter().any(|&(_, set)| terms.sort(set) != Sort::ProcessSet)
     }
 }

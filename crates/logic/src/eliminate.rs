@@ -7,11 +7,11 @@
 //! Worked example: "all estimates are equal, and who decided did so on them", `∃v. ∀i. v = x(i) ∧ (decided(i) ⇒ v = d(i))`, becomes
 //! `(∀i, j. x(i) = x(j)) ∧ ∀i. decided(i) ⇒ x(i) = d(i)`.
 
-use crate::planted::{Bug, planted};
+use crate::planted::{PHASE_IS_COUNT, planted};
 use crate::term::{Node, Term, Terms, Var};
 
 /// The same formula without such quantifiers.
-pub(crate) fn eliminate(terms: &mut Terms, formula: Term) -> Term {
+pub fn eliminate(terms: &mut Terms, formula: Term) -> Term {
     let node = terms.node(formula).clone();
     match &node {
         Node::Not(_) | Node::And(_) | Node::Or(_) | Node::Ite(..) | Node::Forall(..) | Node::Exists(..) => {}
@@ -88,7 +88,7 @@ fn equal_to(terms: &mut Terms, variable: Var, part: Term) -> Option<Term> {
         return None;
     };
     // A phase's number is equal to a count, and does not stand in its place.
-    ((terms.fits(value, terms.variable_sort(variable)) || planted(Bug::PhaseIsCount)) && !terms.free(value).contains(&variable))
+    ((terms.fits(value, terms.variable_sort(variable)) || planted(&PHASE_IS_COUNT)) && !terms.free(value).contains(&variable))
         .then_some(value)
 }
 

@@ -6,7 +6,7 @@ use super::{Node, Term, Terms};
 use std::collections::BTreeMap;
 
 /// A sum as coefficients and a constant.
-pub(crate) fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
+pub fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
     fn collect(terms: &Terms, t: Term, factor: i64, sum: &mut BTreeMap<Term, i64>, constant: &mut i64) {
         match terms.node(t) {
             Node::Int(k) => *constant += factor * k,
@@ -22,7 +22,7 @@ pub(crate) fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
 }
 
 /// `a < b` (`strict`) or `a ≤ b` as `0 < sum` or `0 ≤ sum`.
-pub(crate) fn difference(terms: &Terms, t: Term) -> Option<(BTreeMap<Term, i64>, i64, bool)> {
+pub fn difference(terms: &Terms, t: Term) -> Option<(BTreeMap<Term, i64>, i64, bool)> {
     let (a, b, strict) = match *terms.node(t) {
         Node::Lt(a, b) => (a, b, true),
         Node::Le(a, b) => (a, b, false),

@@ -14,7 +14,7 @@
 //! ```
 
 mod build;
-pub(crate) mod linear;
+pub mod linear;
 mod shape;
 mod show;
 #[cfg(test)]

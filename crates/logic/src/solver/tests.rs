@@ -1,3 +1,5 @@
+#[cfg(unix)]
+use super::impostor::{LISTEN, forget, impostor};
 use super::*;
 use crate::not_tested::not_tested;
 use std::sync::mpsc::{Sender, channel};
@@ -140,30 +142,6 @@ fn the_transcript_runs_again() {
     });
 }
 
-/// What a program does that reads everything and answers nothing.
-#[cfg(unix)]
-const LISTEN: &str = "while read line; do :; done";
-
-/// A program that answers `--version` like a solver and then does `then`; [`forget`] removes it.
-#[cfg(unix)]
-fn impostor(name: &str, version: &str, then: &str) -> Choice {
-    let folder = std::env::temp_dir().join(format!("heardof-solver-{}-{name}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
-    let path = folder.join("solver");
-    let text = format!("#!/bin/sh\nif [ \"$1\" = --version ]; then echo '{version}'; exit; fi\n{then}\n");
-    // Another process writes it: a file that this one has open for writing would be inherited by what other tests start, and be busy.
-    let write = "printf %s \"$1\" > \"$2\" && chmod 755 \"$2\"";
-    let written = std::process::Command::new("sh").args(["-c", write, "sh", &text]).arg(&path).status();
-    assert!(written.unwrap().success(), "{}", path.display());
-    Choice::At(path)
-}
-
-#[cfg(unix)]
-fn forget(impostor: &Choice) {
-    let Choice::At(path) = impostor else { unreachable!("an impostor is at a path") };
-    std::fs::remove_dir_all(path.parent().unwrap()).unwrap();
-}
-
 #[test]
 #[cfg(unix)]
 fn programs_that_misbehave_are_named() {
@@ -194,28 +172,6 @@ fn programs_that_misbehave_are_named() {
         forget(&choice);
         let error = result.expect_err(name).to_string();
         assert!(error.contains(expected), "{name}: {error}");
-    }
-}
-
-#[test]
-#[cfg(unix)]
-fn a_solver_that_does_not_stop_costs_a_condition_and_not_the_run() {
-    use crate::condition::{Condition, Kind, Problem};
-    use crate::prove::{Settings, Verdict, prove};
-    let cancels = format!("echo '(error \"line 1 column 7: push canceled\")'; echo heardof-answered-1; {LISTEN}");
-    let mut terms = crate::term::Terms::new();
-    let (n, one) = (terms.n(), terms.int(1));
-    let goal = terms.lt(one, n);
-    let condition = Condition { name: "c".into(), kind: Kind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] };
-    let problem = Problem { terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Default::default() };
-    for (name, then) in [("endless", LISTEN), ("cancels", &cancels)] {
-        let choice = impostor(name, "Z3 version 4.13.0", then);
-        let settings = Settings { solver: choice.clone(), seed: 0, timeout: Duration::from_millis(20), threads: 1 };
-        let proofs = prove(&problem, &settings, &|_| {});
-        forget(&choice);
-        let proofs = proofs.expect("the run goes on");
-        let Verdict::Unknown(why) = &proofs[0].verdict else { panic!("{name}: {:?}", proofs[0].verdict) };
-        assert!(why.contains("has been killed"), "{name}: {why}");
     }
 }
 

@@ -3,18 +3,7 @@
 //! Worked example: `∀i. (if c(i) then x_(i) = v else x_(i) = x(i)) ∧ y_(i) = y(i)` is three pieces: `∀i. ¬c(i) ∨ x_(i) = v`,
 //! `∀i. c(i) ∨ x_(i) = x(i)` and `∀i. y_(i) = y(i)`. Their conjunction is equivalent to the whole.
 
-use crate::condition::Hypothesis;
 use crate::term::{Node, Term, Terms};
-
-/// The pieces of some hypotheses, each with the label of what it is a piece of.
-pub fn pieces(terms: &mut Terms, hypotheses: &[Hypothesis]) -> Vec<Hypothesis> {
-    let mut all = Vec::new();
-    for hypothesis in hypotheses {
-        let parts = cut(terms, hypothesis.formula);
-        all.extend(parts.into_iter().map(|formula| Hypothesis { label: hypothesis.label.clone(), formula }));
-    }
-    all
-}
 
 /// Formulas whose conjunction is equivalent to the formula.
 pub fn cut(terms: &mut Terms, formula: Term) -> Vec<Term> {
@@ -74,9 +63,7 @@ mod tests {
         let choice = terms.ite(c, p, q);
         let body = terms.and([choice, frame]);
         let round = terms.forall(&[v], body);
-        let found = pieces(&mut terms, &[Hypothesis { label: "round R".into(), formula: round }]);
-        assert!(found.iter().all(|piece| piece.label == "round R"));
-        let formulas: Vec<Term> = found.iter().map(|piece| piece.formula).collect();
+        let formulas = cut(&mut terms, round);
         let not = terms.not(c);
         let mut wanted = [terms.or([not, p]), terms.or([c, q]), frame];
         wanted.iter_mut().for_each(|part| *part = terms.forall(&[v], *part));

@@ -1,0 +1,31 @@
+//! First-order formulas with sets and cardinalities: proofs and finite models by an SMT solver. This crate knows nothing of algorithms.
+//!
+//! | module | has |
+//! |---|---|
+//! | [`term`] | typed formulas |
+//! | [`pieces`], [`eliminate`], [`clause`] | a formula as conjuncts, without needless quantifiers, as clauses |
+//! | [`ground`] | the engine that instantiates clauses and counts |
+//! | [`finite`] | models with few elements |
+//! | [`solver`], [`sexp`] | the process of an SMT solver, and its syntax |
+//! | [`smtlib`], [`solve`] | SMT-LIB files, and their answers |
+//! | [`effort`], [`clock`] | the limits of an attempt |
+
+pub mod clause;
+pub mod clock;
+pub mod effort;
+pub mod eliminate;
+pub mod finite;
+pub mod ground;
+#[cfg(test)]
+#[path = "../../prove/tests/support/not_tested.rs"]
+mod not_tested;
+pub mod pieces;
+#[cfg(not(feature = "canaries"))]
+mod planted;
+#[cfg(feature = "canaries")]
+pub mod planted;
+pub mod sexp;
+pub mod smtlib;
+pub mod solve;
+pub mod solver;
+pub mod term;
