@@ -4,12 +4,11 @@
 //! are remembered.
 
 use crate::InstanceId;
-use crate::instance::tell_decision;
-use crate::planted::{Bug, planted};
+use crate::instance::{straggles, tell_decision};
+use crate::shared::{Doing, Shared};
 use crate::wire::{Kind, Section};
-use crate::world::{Doing, World};
 use heardof_core::Pid;
-use heardof_core::process::{Process, Rounds};
+use heardof_core::process::Process;
 use heardof_core::value::decode_all;
 
 /// An instance that is over.
@@ -27,15 +26,6 @@ pub(crate) struct Archive<P> {
     ring: Vec<Left<P>>,
     /// The oldest, once the ring is full.
     oldest: usize,
-}
-
-/// Whether a process that speaks of this round to one that had ended before `ended` has missed the decision. One that is merely slow with the
-/// messages of the last phase needs nothing: the last acknowledgement of every phase is late. One that asks, that is in a later round, or still
-/// in an earlier phase, is told.
-pub(crate) fn straggles<P: Process>(kind: Kind, round: u64, ended: u64) -> bool {
-    let phase = |round: u64| round / P::Rounds::len() as u64;
-    let misses = kind != Kind::Message || round >= ended || phase(round) < phase(ended.saturating_sub(1));
-    misses && !planted(Bug::SilentInTheEnd)
 }
 
 impl<P: Process> Archive<P> {
@@ -71,25 +61,25 @@ impl<P: Process> Archive<P> {
 
 impl<P: Process> Left<P> {
     /// Somebody speaks of it.
-    pub(crate) fn section(&self, world: &mut World, from: Pid, section: &Section<'_>) {
+    pub(crate) fn section(&self, shared: &mut Shared, from: Pid, section: &Section<'_>) {
         let answers = match (section.kind, section.payload.split_first()) {
-            (Kind::Decision, Some((heard_ours, theirs))) if world.run(Doing::Decode, || decode_all::<P>(theirs)).is_ok() => {
-                world.counters.decisions_known += 1;
+            (Kind::Decision, Some((heard_ours, theirs))) if shared.run(Doing::Decode, || decode_all::<P>(theirs)).is_ok() => {
+                shared.counters.decisions_known += 1;
                 *heard_ours == 0
             }
             (Kind::Decision, _) => {
-                world.counters.decisions_malformed += 1;
+                shared.counters.decisions_malformed += 1;
                 false
             }
             (Kind::Here, _) => false,
             (kind, _) => {
                 let straggles = straggles::<P>(kind, section.round, self.round);
-                world.counters.messages_late += u64::from(!straggles);
+                shared.counters.messages_late += u64::from(!straggles);
                 straggles
             }
         };
         if answers {
-            tell_decision(world, self.id, self.round, &self.outputs, true, from);
+            tell_decision(shared, self.id, self.round, &self.outputs, true, from);
         }
     }
 }

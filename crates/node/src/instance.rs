@@ -13,30 +13,31 @@
 //! for. Peers answer from the messages of their last [`HISTORY_ROUNDS`] rounds that may block.
 //!
 //! There may be tens of thousands. What most of them need is in [`Instance`]; what few do, or only large or faulty systems, is in
-//! [`Cold`], which is there from its first use. Messages of this phase are decoded once, into the mailbox of their round, and wait
+//! [`Extra`], which is there from its first use. Messages of this phase are decoded once, into the mailbox of their round, and wait
 //! there for their round; the memory of mailboxes comes from the pools of the node and goes back after `update`.
 //!
 //! [`HISTORY_ROUNDS`]: crate::limits::HISTORY_ROUNDS
 
+pub(crate) mod calls;
 mod receive;
 mod recorded;
 mod recovered;
 mod retired;
 
 pub(crate) use recovered::{Ended, Remembered};
-pub(crate) use retired::tell_decision;
+pub(crate) use retired::{straggles, tell_decision};
 
-use crate::calls::{self, Asked, Asks, Boxes, ContextOf, Encoded, Enter, GiveBack, Leave, Pools};
+use crate::InstanceId;
 use crate::clock::{RoundClock, patience};
 use crate::early::Early;
-use crate::lanes::TooLarge;
 use crate::limits::{MAX_MESSAGE, MAX_REQUESTS, ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
-use crate::node::InstanceId;
 use crate::output::{Alarm, Output};
 use crate::planted::{Bug, planted};
+use crate::send_queues::TooLarge;
+use crate::shared::{Doing, Shared};
 use crate::wire::Kind;
-use crate::world::{Doing, World};
 use crate::{App, Config};
+use calls::{Asked, Asks, Boxes, ContextOf, Encoded, Enter, GiveBack, Leave, Pools};
 use heardof_core::process::{Faults, Process, Rounds};
 use heardof_core::trace::{End, Record};
 use heardof_core::{Context, Datum, Phase, Pid};
@@ -68,7 +69,7 @@ pub(super) enum Stage {
 /// The time and what is shared, for the length of one event.
 pub(crate) struct Turn<'a, P: Process> {
     pub(crate) now: u64,
-    pub(crate) world: &'a mut World,
+    pub(crate) shared: &'a mut Shared,
     pub(crate) pools: &'a mut Pools<P>,
     pub(crate) app: &'a mut dyn App<P>,
 }
@@ -82,7 +83,7 @@ pub(crate) enum Why {
 }
 
 /// What few instances need.
-pub(crate) struct Cold<P: Process> {
+pub(crate) struct Extra<P: Process> {
     early: Early,
     /// For each process one more than the highest round it was seen in; 0: not seen. Empty: nobody asked.
     reached: Vec<u64>,
@@ -103,9 +104,9 @@ pub(crate) struct Cold<P: Process> {
     remind_every: u64,
 }
 
-impl<P: Process> Default for Cold<P> {
+impl<P: Process> Default for Extra<P> {
     fn default() -> Self {
-        Cold {
+        Extra {
             early: Early::default(),
             reached: vec![],
             history: VecDeque::new(),
@@ -131,7 +132,7 @@ pub(crate) struct Instance<P: Process> {
     ctx: ContextOf<P>,
     boxes: Boxes<P>,
     clock: RoundClock,
-    cold: Option<Box<Cold<P>>>,
+    extra: Option<Box<Extra<P>>>,
     /// How many processes may lie: a claim to be ahead needs one witness more.
     faulty: u16,
     /// The round within its phase.
@@ -168,10 +169,10 @@ fn witnesses<P: Process>(parameters: &P::Parameters, n: usize) -> u16 {
 impl<P: Process> Birth<P> {
     /// What the algorithm makes of parameters and input.
     #[inline]
-    pub(crate) fn of(id: InstanceId, world: &mut World, parameters: P::Parameters, input: P::Input) -> Self {
-        let Config { me, n, .. } = world.config;
-        let (phase, coin) = (Phase::new(0), world.coin(id, 0));
-        world.run(Doing::Init, || {
+    pub(crate) fn of(id: InstanceId, shared: &mut Shared, parameters: P::Parameters, input: P::Input) -> Self {
+        let Config { me, n, .. } = shared.config;
+        let (phase, coin) = (Phase::new(0), shared.coin(id, 0));
+        shared.run(Doing::Init, || {
             let coordinator = P::coordinator(phase, n, &parameters);
             let faulty = witnesses::<P>(&parameters, n);
             let mut ctx = Context::new(me, n, 0, phase, coordinator, parameters);
@@ -183,7 +184,7 @@ impl<P: Process> Birth<P> {
 
 impl<P: Process> Instance<P> {
     /// An instance that has not entered its first round.
-    pub(crate) fn new(id: InstanceId, world: &World, Birth { state, ctx, faulty }: Birth<P>) -> Self {
+    pub(crate) fn new(id: InstanceId, shared: &Shared, Birth { state, ctx, faulty }: Birth<P>) -> Self {
         Instance {
             id,
             round: 0,
@@ -191,8 +192,8 @@ impl<P: Process> Instance<P> {
             state,
             ctx,
             boxes: Default::default(),
-            clock: RoundClock::new(world.pace.timeout()),
-            cold: None,
+            clock: RoundClock::new(shared.pace.timeout()),
+            extra: None,
             faulty,
             k: 0,
             stage: Stage::Waiting,
@@ -206,23 +207,23 @@ impl<P: Process> Instance<P> {
 
     /// The same in the place of one that is over.
     #[inline]
-    pub(crate) fn renew(&mut self, id: InstanceId, world: &World, Birth { state, ctx, faulty }: Birth<P>) {
+    pub(crate) fn renew(&mut self, id: InstanceId, shared: &Shared, Birth { state, ctx, faulty }: Birth<P>) {
         (self.id, self.round, self.lead) = (id, 0, 0);
         (self.state, self.ctx, self.faulty) = (state, ctx, faulty);
-        self.clock = RoundClock::new(world.pace.timeout());
+        self.clock = RoundClock::new(shared.pace.timeout());
         (self.k, self.stage) = (0, Stage::Waiting);
         (self.decided, self.rests, self.more, self.strained, self.buried) = (false, false, false, false, false);
     }
 
     /// Its place is free: nobody looks at it any more.
-    pub(crate) fn free(&mut self, world: &mut World, pools: &mut Pools<P>) {
+    pub(crate) fn free(&mut self, shared: &mut Shared, pools: &mut Pools<P>) {
         if self.rests() {
             self.give_back(pools);
-            self.cold.take().into_iter().for_each(|cold| cold.early.drop_all(&mut world.early));
+            self.extra.take().into_iter().for_each(|extra| extra.early.drop_all(&mut shared.early));
         }
         self.stage = Stage::Stopped;
-        if self.cold.is_some() {
-            self.cold = None;
+        if self.extra.is_some() {
+            self.extra = None;
         }
     }
 
@@ -271,7 +272,7 @@ impl<P: Process> Instance<P> {
 
     /// Queues what the application asks for; false if too much waits.
     pub(crate) fn request(&mut self, request: P::Request) -> bool {
-        let requests = &mut self.cold.get_or_insert_default().requests;
+        let requests = &mut self.extra.get_or_insert_default().requests;
         let room = requests.len() < MAX_REQUESTS;
         if room {
             requests.push_back(request);
@@ -289,10 +290,10 @@ impl<P: Process> Instance<P> {
     pub(crate) fn durable(&mut self, turn: &mut Turn<'_, P>, round: u64) -> bool {
         let waited = self.stage == Stage::Parked && self.round == round;
         if waited {
-            let by_deadline = self.cold.as_ref().is_some_and(|cold| !cold.unheard.is_empty());
-            if let Some(cold) = &mut self.cold {
-                std::mem::swap(&mut cold.unheard, &mut turn.world.unheard);
-                cold.unheard.clear();
+            let by_deadline = self.extra.as_ref().is_some_and(|extra| !extra.unheard.is_empty());
+            if let Some(extra) = &mut self.extra {
+                std::mem::swap(&mut extra.unheard, &mut turn.shared.unheard);
+                extra.unheard.clear();
             }
             let asked = self.resume(turn, by_deadline);
             self.run(turn, asked);
@@ -327,7 +328,7 @@ impl<P: Process> Instance<P> {
                     self.remind(turn);
                 } else if self.stage == Stage::Running
                     && !self.more
-                    && self.clock.asks(&turn.world.config.timing, turn.now)
+                    && self.clock.asks(&turn.shared.config.timing, turn.now)
                     && !planted(Bug::NeverAsks)
                 {
                     self.pull(turn);
@@ -341,16 +342,16 @@ impl<P: Process> Instance<P> {
 
     /// Asks for the messages that this round misses.
     fn pull(&mut self, turn: &mut Turn<'_, P>) {
-        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Miss(turn.world));
-        for k in 0..turn.world.unheard.len() {
-            turn.world.counters.pulls_out += 1;
-            turn.world.send(turn.world.unheard[k], Kind::Pull, self.id, self.round, &[]);
+        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Miss(turn.shared));
+        for k in 0..turn.shared.unheard.len() {
+            turn.shared.counters.pulls_out += 1;
+            turn.shared.send(turn.shared.unheard[k], Kind::Pull, self.id, self.round, &[]);
         }
         if self.faulty > 0 {
             // Whoever is missing may have finished, and what it says of the decision takes more than one to be believed.
-            for q in turn.world.others() {
-                if !turn.world.unheard.contains(&q) {
-                    turn.world.send(q, Kind::Ask, self.id, self.round, &[]);
+            for q in turn.shared.others() {
+                if !turn.shared.unheard.contains(&q) {
+                    turn.shared.send(q, Kind::Ask, self.id, self.round, &[]);
                 }
             }
         }
@@ -363,12 +364,12 @@ impl<P: Process> Instance<P> {
         for k in 0..ROUNDS_PER_EVENT {
             let Some(says) = asked else { return };
             let Some(why) = self.why_leave(turn, says) else { return };
-            if k >= ROUNDS_OF_ITS_OWN && !turn.world.shares_round() {
+            if k >= ROUNDS_OF_ITS_OWN && !turn.shared.shares_round() {
                 break;
             }
             if why != Why::Enough {
                 self.strained = true;
-                let counters = &mut turn.world.counters;
+                let counters = &mut turn.shared.counters;
                 counters.rounds_by_deadline += u64::from(why == Why::Deadline);
                 counters.rounds_by_catching_up += u64::from(why == Why::CatchUp);
             }
@@ -378,7 +379,7 @@ impl<P: Process> Instance<P> {
     }
 
     fn ask(&mut self, turn: &mut Turn<'_, P>) -> Asked {
-        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Ask(&self.state, &self.ctx, turn.world))
+        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Ask(&self.state, &self.ctx, turn.shared))
     }
 
     /// Why the round may be left now.
@@ -410,18 +411,18 @@ impl<P: Process> Instance<P> {
     /// would prepare for many.
     #[inline(never)]
     fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
-        let leave = Leave { state: &mut self.state, ctx: &self.ctx, world: turn.world, why };
+        let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
         if !P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave) {
-            turn.world.counters.left_below_ready += 1;
+            turn.shared.counters.left_below_ready += 1;
             self.stop(turn, Alarm::LeftBelowReady { round: self.round });
             return None;
         }
-        turn.world.counters.rounds += 1;
-        if turn.world.config.record {
-            self.record(turn.world);
+        turn.shared.counters.rounds += 1;
+        if turn.shared.config.record {
+            self.record(turn.shared);
         }
-        if turn.world.config.tell {
-            self.changes(turn.world);
+        if turn.shared.config.tell {
+            self.changes(turn.shared);
         }
         self.round += 1;
         // There are at most eight rounds in a phase.
@@ -432,8 +433,8 @@ impl<P: Process> Instance<P> {
     /// Between two rounds: the state is made durable before anything is sent that depends on it.
     #[inline(always)]
     fn next(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
-        if !turn.world.config.park {
-            if turn.world.config.votes != 0 && self.votes(turn.world.config.votes) {
+        if !turn.shared.config.park {
+            if turn.shared.config.votes != 0 && self.votes(turn.shared.config.votes) {
                 self.stage = Stage::Parked;
                 turn.app.keep(self.id, self.round, &self.state);
                 return None;
@@ -442,12 +443,12 @@ impl<P: Process> Instance<P> {
         }
         self.stage = Stage::Parked;
         if by_deadline {
-            self.cold.get_or_insert_default().unheard.clone_from(&turn.world.unheard);
+            self.extra.get_or_insert_default().unheard.clone_from(&turn.shared.unheard);
         }
         self.look_around(turn);
-        turn.world.tell(self.id, Output::Persist { round: self.round, bytes: self.remember() });
+        turn.shared.tell(self.id, Output::Persist { round: self.round, bytes: self.remember() });
         if planted(Bug::SyncExpires) {
-            self.clock.enter(&turn.world.config.timing, turn.now, false, 1);
+            self.clock.enter(&turn.shared.config.timing, turn.now, false, 1);
         }
         if planted(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
     }
@@ -462,27 +463,27 @@ impl<P: Process> Instance<P> {
     #[inline(always)]
     fn resume(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
         self.stage = Stage::Running;
-        if turn.world.config.park
-            && let Some(cold) = &mut self.cold
+        if turn.shared.config.park
+            && let Some(extra) = &mut self.extra
         {
-            cold.changed.drain(..).for_each(|changed| turn.world.tell(self.id, changed));
+            extra.changed.drain(..).for_each(|changed| turn.shared.tell(self.id, changed));
         }
         if !self.decided && self.state.settled() {
             self.decided = true;
-            turn.world.counters.decided += 1;
+            turn.shared.counters.decided += 1;
             turn.app.decided(self.id, &self.state, None);
         }
         // Not in the middle of a phase: the others may yet need what this process says in it.
-        if self.decided && self.k == 0 && self.round > 0 && turn.world.config.retire_when_decided {
+        if self.decided && self.k == 0 && self.round > 0 && turn.shared.config.retire_when_decided {
             // Nobody believes one process alone where some may lie; so those who have not decided need its messages.
-            if !turn.world.passes_on::<P>() || self.faulty > 0 {
+            if !turn.shared.passes_on::<P>() || self.faulty > 0 {
                 self.rest(turn);
                 return self.enter(turn, by_deadline);
             }
             let end = End::Retired(self.round as usize);
             // At the end of a phase mailboxes are empty: what is early for the next phase waits elsewhere. A parked instance has let
             // some in since; with `votes` none is parked that has decided.
-            if turn.world.config.park {
+            if turn.shared.config.park {
                 self.retire(turn, end)
             } else {
                 self.retire_empty(turn, end)
@@ -496,9 +497,9 @@ impl<P: Process> Instance<P> {
     fn enter(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
         // Persist before send, seen from here: a parked instance has no business with the network.
         assert!(self.stage == Stage::Running, "an instance enters a round when its state is durable");
-        if turn.world.run(Doing::Halted, || self.state.halted()) {
-            if turn.world.config.tell {
-                turn.world.tell(self.id, Output::Halted { round: self.round });
+        if turn.shared.run(Doing::Halted, || self.state.halted()) {
+            if turn.shared.config.tell {
+                turn.shared.tell(self.id, Output::Halted { round: self.round });
             }
             if !self.decided {
                 turn.app.halted(self.id);
@@ -506,13 +507,13 @@ impl<P: Process> Instance<P> {
             self.retire(turn, End::Halted(self.round as usize));
             return None;
         }
-        if !turn.world.config.park {
+        if !turn.shared.config.park {
             self.look_around(turn);
         }
         // Who goes on for ever has all the time there is.
-        let patience = if turn.world.config.retire_when_decided { patience(self.round) } else { 1 };
-        self.clock.enter(&turn.world.config.timing, turn.now, by_deadline, patience);
-        if self.cold.is_some() && self.k == 0 {
+        let patience = if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
+        self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+        if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }
         let asks = match by_deadline {
@@ -522,17 +523,17 @@ impl<P: Process> Instance<P> {
             true => Asks::Unheard,
             false => Asks::Nobody,
         };
-        let Instance { id, round, state, ctx, cold, .. } = self;
-        let enter = Enter { id: *id, round: *round, state, ctx, cold, world: turn.world, asks };
+        let Instance { id, round, state, ctx, extra, .. } = self;
+        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks };
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
-        if turn.world.config.tell {
-            turn.world.tell(self.id, Output::Entered { round: self.round });
+        if turn.shared.config.tell {
+            turn.shared.tell(self.id, Output::Entered { round: self.round });
         }
-        if turn.world.config.record {
-            self.record_entry(turn.world);
+        if turn.shared.config.record {
+            self.record_entry(turn.shared);
         }
         if self.lead > self.round {
-            self.clock.ahead(&turn.world.config.timing, turn.now);
+            self.clock.ahead(&turn.shared.config.timing, turn.now);
         }
         match asked {
             Ok(asked) => Some(asked),
@@ -553,12 +554,12 @@ impl<P: Process> Instance<P> {
         if self.k == 0 {
             phase = Phase::new(self.round as usize / P::Rounds::len());
             let of_phase = if planted(Bug::CoordinatorStays) { Phase::new(0) } else { phase };
-            coordinator = turn.world.run(Doing::Coordinator, || P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters()));
+            coordinator = turn.shared.run(Doing::Coordinator, || P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters()));
         }
-        let coin = turn.world.coin(self.id, self.round);
+        let coin = turn.shared.coin(self.id, self.round);
         self.ctx.enter(self.round as usize, phase, coordinator, coin);
-        if let Some(cold) = &mut self.cold {
-            self.ctx.ask(cold.requests.pop_front());
+        if let Some(extra) = &mut self.extra {
+            self.ctx.ask(extra.requests.pop_front());
         }
     }
 
@@ -571,7 +572,7 @@ impl<P: Process> Instance<P> {
 
     /// A function of the algorithm panicked.
     pub(crate) fn panicked(&mut self, turn: &mut Turn<'_, P>, function: &'static str, what: String) {
-        turn.world.counters.panics += 1;
+        turn.shared.counters.panics += 1;
         self.stop(turn, Alarm::Panic { round: self.round, function, what });
     }
 
@@ -579,8 +580,8 @@ impl<P: Process> Instance<P> {
     #[inline(never)]
     fn stop(&mut self, turn: &mut Turn<'_, P>, alarm: Alarm) {
         self.abandon(turn);
-        turn.world.counters.stopped += 1;
-        turn.world.tell(self.id, Output::Alarm(alarm));
+        turn.shared.counters.stopped += 1;
+        turn.shared.tell(self.id, Output::Alarm(alarm));
     }
 
     /// It takes no further part, and says nothing more.
@@ -589,11 +590,11 @@ impl<P: Process> Instance<P> {
     pub(crate) fn abandon(&mut self, turn: &mut Turn<'_, P>) {
         self.stage = Stage::Stopped;
         self.give_back(turn.pools);
-        if let Some(cold) = self.cold.take() {
-            cold.early.drop_all(&mut turn.world.early);
+        if let Some(extra) = self.extra.take() {
+            extra.early.drop_all(&mut turn.shared.early);
         }
-        if turn.world.config.record {
-            turn.world.tell(self.id, Output::Record(Record::End(End::Stopped(self.round as usize))));
+        if turn.shared.config.record {
+            turn.shared.tell(self.id, Output::Record(Record::End(End::Stopped(self.round as usize))));
         }
     }
 }

@@ -32,7 +32,6 @@
 
 mod app;
 mod archive;
-mod calls;
 mod clock;
 mod config;
 mod counters;
@@ -41,7 +40,6 @@ mod gather;
 mod hosted;
 mod index;
 mod instance;
-mod lanes;
 pub mod limits;
 mod monitor;
 mod node;
@@ -50,13 +48,14 @@ mod output;
 mod planted;
 #[cfg(feature = "canaries")]
 pub mod planted;
+mod send_queues;
+mod shared;
 mod slab;
 mod steady;
 pub mod storage;
 mod together;
 mod wheel;
 pub mod wire;
-mod world;
 
 pub use app::{App, Join, NoApp};
 pub use config::{Config, ProposeError, RecoverError, StartError, Timing};
@@ -64,7 +63,10 @@ pub use counters::Counters;
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
 pub use monitor::{Monitor, Seen};
-pub use node::{InstanceId, Node};
+pub use node::Node;
 pub use output::{Alarm, Output};
 pub use steady::Steady;
 pub use together::Together;
+
+/// The number of an instance in its cluster.
+pub type InstanceId = u64;

@@ -2,19 +2,20 @@
 
 mod again;
 
+use crate::InstanceId;
 use crate::app::{App, Join};
 use crate::archive::{Archive, Left};
-use crate::calls::{self, Pools};
 use crate::gather::Gathering;
 use crate::index::Index;
+use crate::instance::calls::{self, Pools};
 use crate::instance::{Birth, Instance, Status, Turn};
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::output::{Alarm, Output};
 use crate::planted::{Bug, planted};
+use crate::shared::{Doing, Shared};
 use crate::slab::Slab;
 use crate::wheel::Wheel;
 use crate::wire::{Header, Kind, Opening, Section, WireError};
-use crate::world::{Doing, World};
 use crate::{Config, Counters, ProposeError, StartError};
 use heardof_core::Pid;
 use heardof_core::process::Process;
@@ -22,9 +23,6 @@ use heardof_core::value::digest_bytes;
 use std::any::Any;
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-
-/// The number of an instance in its cluster.
-pub type InstanceId = u64;
 
 /// A process of a cluster that runs instances of the algorithm `P`.
 ///
@@ -55,7 +53,7 @@ pub type InstanceId = u64;
 pub struct Node<P: Process> {
     instances: Slab<Instance<P>>,
     index: Index,
-    world: World,
+    shared: Shared,
     pools: Pools<P>,
     wheel: Wheel,
     fired: Vec<u32>,
@@ -93,7 +91,7 @@ const ARCHIVED: u32 = 1 << 31;
 
 impl<P: Process> std::fmt::Debug for Node<P> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Node {} of {}: {} instances, {} finished", self.header.sender, self.world.config.n, self.live, self.remembered())
+        write!(f, "Node {} of {}: {} instances, {} finished", self.header.sender, self.shared.config.n, self.live, self.remembered())
     }
 }
 
@@ -117,7 +115,7 @@ impl<P: Process> Node<P> {
             header,
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
-            world: World::new(config, header),
+            shared: Shared::new(config, header),
             linger_until: u64::MAX,
             now: 0,
         })
@@ -127,7 +125,7 @@ impl<P: Process> Node<P> {
     /// or when [`gather`](crate::Timing::gather) has passed and somebody was heard. A process that hears nobody does not start.
     pub fn handle_start(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
-        self.gathering.start(now, &self.world.config.timing);
+        self.gathering.start(now, &self.shared.config.timing);
         self.gather(now, false, app);
     }
 
@@ -140,9 +138,9 @@ impl<P: Process> Node<P> {
         input: P::Input,
         app: &mut dyn App<P>,
     ) -> Result<(), ProposeError> {
-        self.begin_instance(now, instance, app, |world| {
-            world.counters.started += 1;
-            (Birth::of(instance, world, parameters, input), Start::First)
+        self.begin_instance(now, instance, app, |shared| {
+            shared.counters.started += 1;
+            (Birth::of(instance, shared, parameters, input), Start::First)
         })
     }
 
@@ -153,19 +151,19 @@ impl<P: Process> Node<P> {
         now: u64,
         instance: InstanceId,
         app: &mut dyn App<P>,
-        birth: impl FnOnce(&mut World) -> (Birth<P>, Start),
+        birth: impl FnOnce(&mut Shared) -> (Birth<P>, Start),
     ) -> Result<(), ProposeError> {
         self.begin(now);
         if self.index.get(instance).is_some() {
             return Err(ProposeError::Known { instance });
         }
-        if self.live >= self.world.config.max_instances {
-            return Err(ProposeError::TooMany { limit: self.world.config.max_instances });
+        if self.live >= self.shared.config.max_instances {
+            return Err(ProposeError::TooMany { limit: self.shared.config.max_instances });
         }
         let mut todo = Some(birth);
         self.guarded(now, app, |node, app| {
             let Some(birth) = todo.take() else { return false };
-            let (birth, start) = birth(&mut node.world);
+            let (birth, start) = birth(&mut node.shared);
             let slot = node.place(instance, birth);
             match start {
                 Start::First => {}
@@ -185,7 +183,7 @@ impl<P: Process> Node<P> {
     /// [`MAX_MESSAGES_PER_FRAME`](crate::limits::MAX_MESSAGES_PER_FRAME) times what one message can make an instance do.
     pub fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8], app: &mut dyn App<P>) {
         self.begin(now);
-        let counters = &mut self.world.counters;
+        let counters = &mut self.shared.counters;
         let frame = match self.opening.decode(bytes) {
             Ok(frame) => frame,
             Err(WireError::Version { .. }) => return counters.wrong_version += 1,
@@ -198,7 +196,7 @@ impl<P: Process> Node<P> {
         if fingerprint != self.header.fingerprint {
             return counters.wrong_fingerprint += 1;
         }
-        if sender != from || sender == self.header.sender || sender.index() >= self.world.config.n {
+        if sender != from || sender == self.header.sender || sender.index() >= self.shared.config.n {
             return counters.unknown_sender += 1;
         }
         counters.frames_in += 1;
@@ -208,7 +206,7 @@ impl<P: Process> Node<P> {
             self.gather(now, !sections.is_empty(), app);
         } else if sections.is_empty() {
             // It gathers peers, and this process, which has nothing to say perhaps, is one.
-            self.world.send(sender, Kind::Here, 0, 0, &[]);
+            self.shared.send(sender, Kind::Here, 0, 0, &[]);
         }
         // What is left of a section that speaks of many instances.
         let mut run: Option<(Section<'_>, u16)> = None;
@@ -293,7 +291,7 @@ impl<P: Process> Node<P> {
     /// What the node has to tell, and the instance it speaks of. To be taken until `None` after every `handle_*`, or after a batch of
     /// them.
     pub fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        self.world.tells.pop_front()
+        self.shared.tells.pop_front()
     }
 
     /// Writes the next frame to send into `frame`, whatever was in it, and says to whom.
@@ -301,15 +299,15 @@ impl<P: Process> Node<P> {
     /// # Panics
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
     pub fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        assert!(self.world.tells.is_empty(), "persist before send: every output is taken before a frame is");
-        let Some(to) = self.world.lanes.next_frame(frame) else {
-            if self.world.lanes.lingers() && self.linger_until == u64::MAX {
-                self.linger_until = self.now + self.world.config.linger;
+        assert!(self.shared.tells.is_empty(), "persist before send: every output is taken before a frame is");
+        let Some(to) = self.shared.send_queues.next_frame(frame) else {
+            if self.shared.send_queues.lingers() && self.linger_until == u64::MAX {
+                self.linger_until = self.now + self.shared.config.linger;
             }
             return None;
         };
         self.linger_until = u64::MAX;
-        self.world.counters.frames_out += 1;
+        self.shared.counters.frames_out += 1;
         Some(to)
     }
 
@@ -322,7 +320,7 @@ impl<P: Process> Node<P> {
 
     /// What [lingers](Config::linger) leaves with the next poll.
     pub fn hurry(&mut self) {
-        self.world.lanes.hurry();
+        self.shared.send_queues.hurry();
         self.linger_until = u64::MAX;
     }
 
@@ -330,15 +328,15 @@ impl<P: Process> Node<P> {
     #[inline]
     fn begin(&mut self, now: u64) {
         self.now = now;
-        self.world.rounds_to_share = ROUNDS_TO_SHARE;
+        self.shared.rounds_to_share = ROUNDS_TO_SHARE;
     }
 
     /// Sends hellos that are due; starts what waits when it is time.
     fn gather(&mut self, now: u64, others_have_started: bool, app: &mut dyn App<P>) {
         if self.gathering.says_hello(now) {
-            self.world.others().for_each(|q| self.world.lanes.hello(q));
+            self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
         }
-        if self.gathering.ends(now, others_have_started, self.world.config.timing.gather == 0) {
+        if self.gathering.ends(now, others_have_started, self.shared.config.timing.gather == 0) {
             let mut waiting = std::mem::take(&mut self.waiting).into_iter();
             self.guarded(now, app, |node, app| waiting.next().is_some_and(|slot| node.start(now, slot, app)));
         }
@@ -347,8 +345,8 @@ impl<P: Process> Node<P> {
     /// Makes an instance.
     #[inline]
     fn create(&mut self, id: InstanceId, parameters: P::Parameters, input: P::Input) -> u32 {
-        let birth = Birth::of(id, &mut self.world, parameters, input);
-        self.world.counters.started += 1;
+        let birth = Birth::of(id, &mut self.shared, parameters, input);
+        self.shared.counters.started += 1;
         self.place(id, birth)
     }
 
@@ -356,10 +354,10 @@ impl<P: Process> Node<P> {
     fn place(&mut self, id: InstanceId, birth: Birth<P>) -> u32 {
         let slot = match self.instances.reuse() {
             Some((slot, instance)) => {
-                instance.renew(id, &self.world, birth);
+                instance.renew(id, &self.shared, birth);
                 slot
             }
-            None => self.instances.insert(Instance::new(id, &self.world, birth)),
+            None => self.instances.insert(Instance::new(id, &self.shared, birth)),
         };
         self.index.insert(id, slot);
         self.live += 1;
@@ -381,7 +379,7 @@ impl<P: Process> Node<P> {
     fn section(&mut self, now: u64, from: Pid, instance: InstanceId, section: &Section<'_>, app: &mut dyn App<P>) {
         let slot = match self.index.get(instance) {
             Some(slot) if slot & ARCHIVED == 0 => slot,
-            Some(slot) => return self.archive.get(slot ^ ARCHIVED).section(&mut self.world, from, section),
+            Some(slot) => return self.archive.get(slot ^ ARCHIVED).section(&mut self.shared, from, section),
             None if section.kind == Kind::Here => return,
             None => match self.join(now, instance, app) {
                 Some(slot) => slot,
@@ -390,7 +388,7 @@ impl<P: Process> Node<P> {
         };
         let instance = self.instances.get_mut(slot);
         self.current = slot;
-        let happened = instance.section(&mut Turn { now, world: &mut self.world, pools: &mut self.pools, app }, from, section);
+        let happened = instance.section(&mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app }, from, section);
         if happened && is_over(instance, now, slot, &mut self.wheel) {
             self.bury(slot);
         }
@@ -401,16 +399,16 @@ impl<P: Process> Node<P> {
         let (parameters, input) = match app.join(instance) {
             Join::Yes { parameters, input } => (parameters, input),
             Join::No => {
-                self.world.counters.unknown_instance += 1;
+                self.shared.counters.unknown_instance += 1;
                 return None;
             }
             Join::Finished => {
-                self.world.counters.forgotten_instance += 1;
+                self.shared.counters.forgotten_instance += 1;
                 return None;
             }
         };
-        if self.live >= self.world.config.max_instances {
-            self.world.counters.refused_instance += 1;
+        if self.live >= self.shared.config.max_instances {
+            self.shared.counters.refused_instance += 1;
             return None;
         }
         let mut made = Some((parameters, input));
@@ -421,7 +419,7 @@ impl<P: Process> Node<P> {
             node.start(now, slot, app)
         });
         if let Some(what) = self.stillborn.take() {
-            self.world.tell(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
+            self.shared.tell(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
         }
         self.place_of(instance)
     }
@@ -431,7 +429,7 @@ impl<P: Process> Node<P> {
     fn event(&mut self, now: u64, slot: u32, app: &mut dyn App<P>, happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>)) {
         let instance = self.instances.get_mut(slot);
         self.current = slot;
-        happens(instance, &mut Turn { now, world: &mut self.world, pools: &mut self.pools, app });
+        happens(instance, &mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app });
         if is_over(instance, now, slot, &mut self.wheel) {
             self.bury(slot);
         }
@@ -442,14 +440,14 @@ impl<P: Process> Node<P> {
         let instance = self.instances.get_mut(slot);
         instance.buried = true;
         self.live -= 1;
-        self.world.pace.learn(&self.world.config.timing, instance.timeout());
-        let (limit, id) = (self.world.config.max_finished, instance.id());
+        self.shared.pace.learn(&self.shared.config.timing, instance.timeout());
+        let (limit, id) = (self.shared.config.max_finished, instance.id());
         if limit > 0
-            && let Some((round, outputs)) = instance.leaves(&self.world)
+            && let Some((round, outputs)) = instance.leaves(&self.shared)
         {
             let (place, forgotten) = self.archive.put(limit, id, round, outputs);
             self.index.change(id, ARCHIVED | place);
-            instance.free(&mut self.world, &mut self.pools);
+            instance.free(&mut self.shared, &mut self.pools);
             self.instances.give_back(slot);
             forgotten.into_iter().for_each(|id| self.index.remove(id));
             return;
@@ -466,7 +464,7 @@ impl<P: Process> Node<P> {
     fn forget(&mut self, slot: u32) {
         let instance = self.instances.get_mut(slot);
         self.index.remove(instance.id());
-        instance.free(&mut self.world, &mut self.pools);
+        instance.free(&mut self.shared, &mut self.pools);
         self.instances.give_back(slot);
     }
 
@@ -481,10 +479,10 @@ impl<P: Process> Node<P> {
 
     #[cold]
     fn panicked(&mut self, now: u64, app: &mut dyn App<P>, panic: Box<dyn Any + Send>) {
-        let Some(function) = self.world.doing.function() else { resume_unwind(panic) };
-        let (what, doing) = (calls::message(&*panic), std::mem::replace(&mut self.world.doing, Doing::Node));
+        let Some(function) = self.shared.doing.function() else { resume_unwind(panic) };
+        let (what, doing) = (calls::message(&*panic), std::mem::replace(&mut self.shared.doing, Doing::Node));
         if doing == Doing::Init {
-            self.world.counters.panics += 1;
+            self.shared.counters.panics += 1;
             self.stillborn = Some(what);
             return;
         }
@@ -528,7 +526,7 @@ impl<P: Process> Node<P> {
     /// How many bytes of messages of later phases its instances keep together: at most [`EARLY_BYTES`](crate::limits::EARLY_BYTES), or
     /// what that limit says of many processes.
     pub fn early_bytes(&self) -> usize {
-        self.world.early.total()
+        self.shared.early.total()
     }
     /// Whether it waits for peers before the first round of its first instances.
     pub fn is_gathering(&self) -> bool {
@@ -549,7 +547,7 @@ impl<P: Process> Node<P> {
     }
     /// What happened so far.
     pub fn counters(&self) -> &Counters {
-        &self.world.counters
+        &self.shared.counters
     }
 }
 

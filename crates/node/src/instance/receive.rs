@@ -1,7 +1,7 @@
 //! What comes in for an instance: messages of its round, of later rounds, of rounds it has left; questions of blocked peers.
 
+use super::calls::{Asked, Hear, Heard, Senders};
 use super::{Instance, Stage, Turn};
-use crate::calls::{Asked, Hear, Heard, Senders};
 use crate::limits::MAX_ROUNDS_AHEAD;
 use crate::planted::{Bug, planted};
 use crate::wire::{Kind, Section};
@@ -23,7 +23,7 @@ impl<P: Process> Instance<P> {
             (_, Kind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
             (_, kind) => {
                 if section.round > self.round && section.round - self.round > MAX_ROUNDS_AHEAD {
-                    turn.world.counters.messages_too_far_ahead += 1;
+                    turn.shared.counters.messages_too_far_ahead += 1;
                 } else {
                     self.other(turn, from, kind, section);
                 }
@@ -40,12 +40,12 @@ impl<P: Process> Instance<P> {
     /// A message of the current round; whether more happened than that it was heard.
     #[inline(always)]
     fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) -> bool {
-        let noted = self.cold.is_some() || self.faulty > 0;
+        let noted = self.extra.is_some() || self.faulty > 0;
         if noted {
             self.note(turn, from, self.round);
         }
         let (running, k) = (self.stage == Stage::Running, usize::from(self.k));
-        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, world: turn.world, asks: running };
+        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running };
         match P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, hear) {
             Heard::Yes => {}
             // It waits for its timer, unless that was before: a round that was blocked until now may be late.
@@ -54,8 +54,8 @@ impl<P: Process> Instance<P> {
                 self.run(turn, Some(asked));
                 return true;
             }
-            Heard::Duplicate => turn.world.counters.messages_duplicate += 1,
-            Heard::Malformed => turn.world.counters.messages_malformed += 1,
+            Heard::Duplicate => turn.shared.counters.messages_duplicate += 1,
+            Heard::Malformed => turn.shared.counters.messages_malformed += 1,
         }
         noted
     }
@@ -63,13 +63,13 @@ impl<P: Process> Instance<P> {
     /// A message of another round, or a question.
     fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: Kind, section: &Section<'_>) {
         let round = section.round;
-        if turn.world.passes_on::<P>() && self.rests() && (kind != Kind::Message || round > self.round) {
+        if turn.shared.passes_on::<P>() && self.rests() && (kind != Kind::Message || round > self.round) {
             // One of several who say the same, perhaps: then that is enough, and else this process takes part again.
             self.tell_decision(turn, from);
         }
         match kind {
             Kind::Message if round < self.round => {
-                turn.world.counters.messages_late += 1;
+                turn.shared.counters.messages_late += 1;
                 self.clock.late(self.round - round);
             }
             Kind::Message => self.keep(turn, from, round, section.payload),
@@ -89,15 +89,15 @@ impl<P: Process> Instance<P> {
         let k = u64::from(self.k) + (round - self.round);
         let k = if planted(Bug::PhasesMixed) { k % P::Rounds::len() as u64 } else { k };
         if k >= P::Rounds::len() as u64 {
-            let early = &mut self.cold.get_or_insert_default().early;
-            turn.world.counters.early_dropped += early.insert(from, round, payload, &mut turn.world.early);
+            let early = &mut self.extra.get_or_insert_default().early;
+            turn.shared.counters.early_dropped += early.insert(from, round, payload, &mut turn.shared.early);
             return;
         }
-        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, world: turn.world, asks: false };
+        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false };
         match P::Rounds::visit_pooled(k as usize, &mut self.boxes, turn.pools, hear) {
             Heard::Asked(_) | Heard::Yes => {}
-            Heard::Duplicate => turn.world.counters.messages_duplicate += 1,
-            Heard::Malformed => turn.world.counters.messages_malformed += 1,
+            Heard::Duplicate => turn.shared.counters.messages_duplicate += 1,
+            Heard::Malformed => turn.shared.counters.messages_malformed += 1,
         }
     }
 
@@ -105,8 +105,8 @@ impl<P: Process> Instance<P> {
     #[cold]
     #[inline(never)]
     pub(super) fn take_early(&mut self, turn: &mut Turn<'_, P>) {
-        let Some(cold) = &mut self.cold else { return };
-        for (from, round, payload) in cold.early.take(self.round + P::Rounds::len() as u64, &mut turn.world.early) {
+        let Some(extra) = &mut self.extra else { return };
+        for (from, round, payload) in extra.early.take(self.round + P::Rounds::len() as u64, &mut turn.shared.early) {
             if round >= self.round {
                 self.keep(turn, from, round, &payload);
             }
@@ -116,7 +116,7 @@ impl<P: Process> Instance<P> {
     /// `from` is in `round` at least; whether that may let this process leave its round.
     #[inline]
     fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
-        let tracked = self.cold.as_ref().is_some_and(|cold| !cold.reached.is_empty());
+        let tracked = self.extra.as_ref().is_some_and(|extra| !extra.reached.is_empty());
         if self.faulty == 0 && !tracked {
             // One witness is enough, and nobody counts who is where.
             if round <= self.lead || round <= self.round {
@@ -127,14 +127,14 @@ impl<P: Process> Instance<P> {
             return false;
         }
         if self.lead > self.round {
-            self.clock.ahead(&turn.world.config.timing, turn.now);
+            self.clock.ahead(&turn.shared.config.timing, turn.now);
         }
         true
     }
 
     fn track(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
-        let reached = &mut self.cold.get_or_insert_default().reached;
-        reached.resize(turn.world.config.n, 0);
+        let reached = &mut self.extra.get_or_insert_default().reached;
+        reached.resize(turn.shared.config.n, 0);
         if round < reached[from.index()] {
             return false;
         }
@@ -157,32 +157,32 @@ impl<P: Process> Instance<P> {
     #[inline(never)]
     pub(super) fn here(&mut self, turn: &mut Turn<'_, P>) -> usize {
         let round = self.round;
-        if self.cold.as_ref().is_none_or(|cold| cold.reached.is_empty()) {
-            let mut reached = vec![0; turn.world.config.n];
+        if self.extra.as_ref().is_none_or(|extra| extra.reached.is_empty()) {
+            let mut reached = vec![0; turn.shared.config.n];
             for k in usize::from(self.k)..P::Rounds::len() {
                 let at = round + (k - usize::from(self.k)) as u64;
                 P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, Senders(|q: Pid| reached[q.index()] = at + 1));
             }
-            let cold = self.cold.get_or_insert_default();
-            cold.early.senders().for_each(|(q, at)| reached[q.index()] = at + 1);
-            cold.reached = reached;
+            let extra = self.extra.get_or_insert_default();
+            extra.early.senders().for_each(|(q, at)| reached[q.index()] = at + 1);
+            extra.reached = reached;
         }
-        let me = turn.world.config.me.index();
-        let reached = self.cold.iter().flat_map(|cold| cold.reached.iter().enumerate());
+        let me = turn.shared.config.me.index();
+        let reached = self.extra.iter().flat_map(|extra| extra.reached.iter().enumerate());
         1 + reached.filter(|(q, reached)| *q != me && **reached > round).count()
     }
 
     /// A blocked peer asks for the message of a round.
     fn pulled(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) {
-        let kept = self.cold.as_ref().and_then(|cold| cold.history.iter().find(|(r, _)| *r == round || planted(Bug::WrongAnswer)));
+        let kept = self.extra.as_ref().and_then(|extra| extra.history.iter().find(|(r, _)| *r == round || planted(Bug::WrongAnswer)));
         match kept {
             Some((_, outbox)) => {
                 if let Some(message) = outbox.message_to(from) {
-                    turn.world.counters.pulls_answered += 1;
-                    turn.world.send(from, Kind::Message, self.id, round, message);
+                    turn.shared.counters.pulls_answered += 1;
+                    turn.shared.send(from, Kind::Message, self.id, round, message);
                 }
             }
-            None if round < self.round => turn.world.counters.pulls_too_old += 1,
+            None if round < self.round => turn.shared.counters.pulls_too_old += 1,
             // It is ahead of us: it will be sent the message when we get there.
             None => {}
         }

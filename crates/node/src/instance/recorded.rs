@@ -1,9 +1,9 @@
 //! What an instance writes down of its rounds, for a replay and for people.
 
 use super::Instance;
-use crate::calls::{digest_in, outputs};
+use super::calls::{digest_in, outputs};
 use crate::output::Output;
-use crate::world::World;
+use crate::shared::Shared;
 use heardof_core::process::Process;
 use heardof_core::trace::{Record, RoundRecord, Sending};
 use heardof_core::value::Value;
@@ -12,26 +12,26 @@ impl<P: Process> Instance<P> {
     /// Writes down what the round that ends was.
     #[cold]
     #[inline(never)]
-    pub(super) fn record(&mut self, world: &mut World) {
-        let heard = std::mem::take(&mut world.heard);
+    pub(super) fn record(&mut self, shared: &mut Shared) {
+        let heard = std::mem::take(&mut shared.heard);
         let (coin, request) = (self.drawn(), self.asked());
-        let state = digest_in(&mut world.scratch, &self.state);
+        let state = digest_in(&mut shared.scratch, &self.state);
         let record = RoundRecord { round: self.round as usize, state, coin, heard, request };
-        world.tell(self.id, Output::Record(Record::Round(record)));
+        shared.tell(self.id, Output::Record(Record::Round(record)));
     }
 
     /// Tells how outputs changed in the round that ends.
     #[cold]
     #[inline(never)]
-    pub(super) fn changes(&mut self, world: &mut World) {
-        let before = std::mem::take(&mut world.before);
+    pub(super) fn changes(&mut self, shared: &mut Shared) {
+        let before = std::mem::take(&mut shared.before);
         for ((field, old), (_, value)) in before.into_iter().zip(outputs(&self.state)) {
             if old != value {
                 let changed = Output::Changed { round: self.round, field, value };
-                if world.config.park {
-                    self.cold.get_or_insert_default().changed.push(changed);
+                if shared.config.park {
+                    self.extra.get_or_insert_default().changed.push(changed);
                 } else {
-                    world.tell(self.id, changed);
+                    shared.tell(self.id, changed);
                 }
             }
         }
@@ -40,10 +40,10 @@ impl<P: Process> Instance<P> {
     /// What is sent may depend on chance or on the application: written down before, for the round may never be finished.
     #[cold]
     #[inline(never)]
-    pub(super) fn record_entry(&mut self, world: &mut World) {
+    pub(super) fn record_entry(&mut self, shared: &mut Shared) {
         let (coin, request) = (self.drawn(), self.asked());
         if coin.is_some() || request.is_some() {
-            world.tell(self.id, Output::Record(Record::Sending(Sending { round: self.round as usize, coin, request })));
+            shared.tell(self.id, Output::Record(Record::Sending(Sending { round: self.round as usize, coin, request })));
         }
     }
 

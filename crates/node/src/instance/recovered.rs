@@ -9,12 +9,12 @@
 //! back must say the same again, or two processes hear different things of it. A blocked peer may still miss what was sent in the last
 //! rounds; nobody else can send it.
 
+use super::calls::Encoded;
 use super::{Birth, Instance, Stage, witnesses};
 use crate::app::App;
-use crate::calls::Encoded;
 use crate::limits::HISTORY_ROUNDS;
 use crate::planted::{Bug, planted};
-use crate::world::{Doing, World};
+use crate::shared::{Doing, Shared};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::value::{DecodeError, Value, decode_all, take};
 use heardof_core::{Context, Map, Outbox, Phase, Pid};
@@ -108,22 +108,22 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
 
 impl<P: Process> Birth<P> {
     /// An instance that comes back into `round`, and the messages of the last rounds that may block.
-    pub(crate) fn again(world: &mut World, round: u64, remembered: Remembered<P>) -> (Self, History) {
+    pub(crate) fn again(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
         let Remembered { parameters, coin, request, state, history } = remembered;
-        let mut birth = Birth::with(world, round, parameters, state);
+        let mut birth = Birth::with(shared, round, parameters, state);
         birth.ctx = birth.ctx.with_coin(coin != planted(Bug::CoinForgotten)).with_request(request);
         (birth, if planted(Bug::DebtsForgotten) { History::new() } else { history })
     }
 
     /// An instance that is over.
-    pub(crate) fn over(world: &mut World, Ended { parameters, outputs }: Ended<P>) -> Self {
-        Birth::with(world, 0, parameters, outputs)
+    pub(crate) fn over(shared: &mut Shared, Ended { parameters, outputs }: Ended<P>) -> Self {
+        Birth::with(shared, 0, parameters, outputs)
     }
 
-    pub(crate) fn with(world: &mut World, round: u64, parameters: P::Parameters, state: P) -> Self {
-        let (me, n, phase) = (world.config.me, world.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
+    pub(crate) fn with(shared: &mut Shared, round: u64, parameters: P::Parameters, state: P) -> Self {
+        let (me, n, phase) = (shared.config.me, shared.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
         // A panic here is one before there is an instance.
-        let (coordinator, faulty) = world.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
+        let (coordinator, faulty) = shared.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
         Birth { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters), faulty }
     }
 }
@@ -136,7 +136,7 @@ impl<P: Process> Instance<P> {
         self.ctx.peek().encode(&mut out);
         self.ctx.request().cloned().encode(&mut out);
         self.state.encode(&mut out);
-        let history = self.cold.iter().flat_map(|cold| &cold.history);
+        let history = self.extra.iter().flat_map(|extra| &extra.history);
         const { assert!(HISTORY_ROUNDS <= u8::MAX as usize) };
         out.push(history.clone().count() as u8);
         for (round, outbox) in history {
@@ -152,7 +152,7 @@ impl<P: Process> Instance<P> {
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
         self.stage = Stage::Parked;
         if !history.is_empty() {
-            self.cold.get_or_insert_default().history = history;
+            self.extra.get_or_insert_default().history = history;
         }
     }
 

@@ -42,16 +42,16 @@ impl<P: Process> Node<P> {
                 None => {}
                 Some(Again::Over(_)) if planted(Bug::EndForgotten) => {}
                 Some(Again::Round(round, remembered)) => {
-                    let (birth, history) = Birth::again(&mut node.world, round, remembered);
+                    let (birth, history) = Birth::again(&mut node.shared, round, remembered);
                     let slot = node.place(instance, birth);
                     node.instances.get_mut(slot).come_back(round, history);
-                    if node.world.config.record {
-                        node.world.tell(instance, Output::Record(Record::Recovered(round as usize)));
+                    if node.shared.config.record {
+                        node.shared.tell(instance, Output::Record(Record::Recovered(round as usize)));
                     }
                     node.waiting.push(slot);
                 }
                 Some(Again::Over(ended)) => {
-                    let birth = Birth::over(&mut node.world, ended);
+                    let birth = Birth::over(&mut node.shared, ended);
                     let slot = node.place(instance, birth);
                     node.instances.get_mut(slot).come_back_over(app);
                     node.bury(slot);
@@ -59,7 +59,7 @@ impl<P: Process> Node<P> {
             }
             false
         });
-        self.world.counters.recovered += 1;
+        self.shared.counters.recovered += 1;
         self.stillborn.take().map_or(Ok(()), |what| Err(RecoverError::Panic { instance, what }))
     }
 
@@ -76,7 +76,7 @@ impl<P: Process> Node<P> {
         (round, state): (u64, P),
         app: &mut dyn App<P>,
     ) -> Result<(), ProposeError> {
-        self.begin_instance(now, instance, app, |world| (Birth::with(world, round, parameters, state), Start::In(round)))
+        self.begin_instance(now, instance, app, |shared| (Birth::with(shared, round, parameters, state), Start::In(round)))
     }
 
     /// The application starts an instance whose rounds before `round` are of no use, for whoever leads them is gone. This process executes them as if others were further,
@@ -92,9 +92,9 @@ impl<P: Process> Node<P> {
         (round, input): (u64, P::Input),
         app: &mut dyn App<P>,
     ) -> Result<(), ProposeError> {
-        self.begin_instance(now, instance, app, |world| {
-            world.counters.started += 1;
-            (Birth::of(instance, world, parameters, input), Start::Behind(round))
+        self.begin_instance(now, instance, app, |shared| {
+            shared.counters.started += 1;
+            (Birth::of(instance, shared, parameters, input), Start::Behind(round))
         })
     }
 }

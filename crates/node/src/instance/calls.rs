@@ -1,12 +1,12 @@
 //! Typed calls into an algorithm: what happens in one round with its message type known.
 
-use crate::instance::{Cold, Why};
-use crate::lanes::TooLarge;
+use crate::InstanceId;
+use crate::instance::{Extra, Why};
 use crate::limits::HISTORY_ROUNDS;
-use crate::node::InstanceId;
 use crate::planted::{Bug, credited, planted};
+use crate::send_queues::TooLarge;
+use crate::shared::{Doing, Shared};
 use crate::wire::Kind;
-use crate::world::{Doing, World};
 use heardof_core::process::{PooledVisitor, Process, Progress, Round, Rounds, State};
 use heardof_core::value::{Value, decode_all, digest_bytes};
 use heardof_core::{Context, Datum, Mailbox, Map, Outbox, Pid, Pool};
@@ -43,8 +43,8 @@ pub(crate) enum Asked {
 
 impl Asked {
     #[inline]
-    fn of<P: Process, R: Round<P>>(state: &P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>, world: &mut World) -> Asked {
-        match world.run(Doing::Ready, || R::ready(state, mailbox, ctx)) {
+    fn of<P: Process, R: Round<P>>(state: &P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>, shared: &mut Shared) -> Asked {
+        match shared.run(Doing::Ready, || R::ready(state, mailbox, ctx)) {
             Progress::GoAhead => Asked::Go,
             Progress::Block if !planted(Bug::BlockIgnored) => Asked::Block,
             Progress::Deadline | Progress::Sync(_) if mailbox.len() == ctx.n() => Asked::Go,
@@ -61,8 +61,8 @@ pub(crate) struct Enter<'a, P: Process> {
     pub(crate) round: u64,
     pub(crate) state: &'a P,
     pub(crate) ctx: &'a ContextOf<P>,
-    pub(crate) cold: &'a mut Option<Box<Cold<P>>>,
-    pub(crate) world: &'a mut World,
+    pub(crate) extra: &'a mut Option<Box<Extra<P>>>,
+    pub(crate) shared: &'a mut Shared,
     /// Who is asked for the decision if this round sends them nothing.
     pub(crate) asks: Asks,
 }
@@ -85,9 +85,9 @@ impl<P: Process> Enter<'_, P> {
         if to == self.ctx.id() {
             self.hear_oneself(message, mailbox, pool);
         } else if to.index() < self.ctx.n() {
-            let World { lanes, doing, counters, .. } = &mut *self.world;
+            let Shared { send_queues, doing, counters, .. } = &mut *self.shared;
             *doing = Doing::Send;
-            let sent = lanes.send(to, Kind::Message, self.id, self.round, |out| message.encode(out))?;
+            let sent = send_queues.send(to, Kind::Message, self.id, self.round, |out| message.encode(out))?;
             *doing = Doing::Node;
             counters.lane_full += u64::from(!sent);
         }
@@ -108,16 +108,16 @@ impl<P: Process> Enter<'_, P> {
     #[cold]
     #[inline(never)]
     fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
-        let mut unheard = std::mem::take(&mut self.world.unheard);
+        let mut unheard = std::mem::take(&mut self.shared.unheard);
         if self.asks == Asks::Everybody {
             unheard.clear();
-            unheard.extend(self.world.others());
+            unheard.extend(self.shared.others());
         }
         // A message of a later round asks as well; who is not sent one is asked, for it may have retired.
         for q in unheard.iter().filter(|q| outbox.message_to(**q).is_none()) {
-            self.world.send(*q, Kind::Ask, self.id, self.round, &[]);
+            self.shared.send(*q, Kind::Ask, self.id, self.round, &[]);
         }
-        self.world.unheard = unheard;
+        self.shared.unheard = unheard;
     }
 }
 
@@ -126,13 +126,13 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
 
     #[inline]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
-        let outbox = self.world.run(Doing::Send, || R::send(self.state, self.ctx));
+        let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
         if self.asks != Asks::Nobody {
             self.ask(&outbox);
         }
         if R::may_block() {
-            let history = &mut self.cold.get_or_insert_default().history;
-            let memory = Cell::new(std::mem::take(&mut self.world.scratch));
+            let history = &mut self.extra.get_or_insert_default().history;
+            let memory = Cell::new(std::mem::take(&mut self.shared.scratch));
             let encoded = |message: &R::Message| {
                 let mut bytes = memory.take();
                 bytes.clear();
@@ -142,7 +142,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 kept
             };
             history.push_back((self.round, outbox.map(encoded)));
-            self.world.scratch = memory.take();
+            self.shared.scratch = memory.take();
             if history.len() > HISTORY_ROUNDS {
                 history.pop_front();
             }
@@ -150,13 +150,13 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
         match outbox {
             Outbox::Silent => {}
             Outbox::Broadcast(message) => {
-                let World { lanes, doing, counters, config, .. } = &mut *self.world;
+                let Shared { send_queues, doing, counters, config, .. } = &mut *self.shared;
                 *doing = Doing::Send;
                 let write = |out: &mut Vec<u8>| message.encode(out);
                 let sent = if config.linger > 0 && (self.round + 1).is_multiple_of(P::Rounds::len() as u64) {
-                    lanes.broadcast_with_the_next(self.id, self.round, write)?
+                    send_queues.broadcast_with_the_next(self.id, self.round, write)?
                 } else {
-                    lanes.broadcast(self.id, self.round, write)?
+                    send_queues.broadcast(self.id, self.round, write)?
                 };
                 *doing = Doing::Node;
                 counters.lane_full += u64::from(!sent);
@@ -165,7 +165,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
             Outbox::To(to, message) => self.direct(to, message, mailbox, pool)?,
             Outbox::Each(messages) => self.each(&messages, mailbox, pool)?,
         }
-        Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.world))
+        Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared))
     }
 }
 
@@ -187,7 +187,7 @@ pub(crate) struct Hear<'a, P: Process> {
     pub(crate) payload: &'a [u8],
     pub(crate) state: &'a P,
     pub(crate) ctx: &'a ContextOf<P>,
-    pub(crate) world: &'a mut World,
+    pub(crate) shared: &'a mut Shared,
     /// Whether it is a message of the current round, and `ready` is to be asked.
     pub(crate) asks: bool,
 }
@@ -197,18 +197,18 @@ impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
 
     #[inline(always)]
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Heard {
-        let Ok(message) = self.world.run(Doing::Decode, || decode_all(self.payload)) else { return Heard::Malformed };
+        let Ok(message) = self.shared.run(Doing::Decode, || decode_all(self.payload)) else { return Heard::Malformed };
         pool.lend(mailbox);
         match mailbox.deliver(credited(self.from, mailbox, self.ctx.n()), message) {
             false => Heard::Duplicate,
-            true if self.asks => Heard::Asked(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.world)),
+            true if self.asks => Heard::Asked(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared)),
             true => Heard::Yes,
         }
     }
 }
 
 /// Asks `ready` again.
-pub(crate) struct Ask<'a, P: Process>(pub(crate) &'a P, pub(crate) &'a ContextOf<P>, pub(crate) &'a mut World);
+pub(crate) struct Ask<'a, P: Process>(pub(crate) &'a P, pub(crate) &'a ContextOf<P>, pub(crate) &'a mut Shared);
 
 impl<P: Process> PooledVisitor<P> for Ask<'_, P> {
     type Output = Asked;
@@ -221,7 +221,7 @@ impl<P: Process> PooledVisitor<P> for Ask<'_, P> {
 pub(crate) struct Leave<'a, P: Process> {
     pub(crate) state: &'a mut P,
     pub(crate) ctx: &'a ContextOf<P>,
-    pub(crate) world: &'a mut World,
+    pub(crate) shared: &'a mut Shared,
     pub(crate) why: Why,
 }
 
@@ -230,17 +230,17 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
 
     #[inline]
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> bool {
-        let Leave { state, ctx, world, why } = self;
+        let Leave { state, ctx, shared, why } = self;
         let by_deadline = why == Why::Deadline;
         // Asked a second time, apart from the decision to leave: what must not happen is watched, not believed.
-        if R::may_block() && Asked::of::<P, R>(state, mailbox, ctx, world) == Asked::Block {
+        if R::may_block() && Asked::of::<P, R>(state, mailbox, ctx, shared) == Asked::Block {
             return false;
         }
-        if by_deadline || world.config.record || world.config.tell {
-            write_down(state, mailbox, world, by_deadline);
+        if by_deadline || shared.config.record || shared.config.tell {
+            write_down(state, mailbox, shared, by_deadline);
         }
         if why != Why::CatchUp || !planted(Bug::UpdateSkipped) {
-            world.run(Doing::Update, || R::update(state, mailbox, ctx));
+            shared.run(Doing::Update, || R::update(state, mailbox, ctx));
         }
         if !planted(Bug::MailboxStays) {
             pool.take_back(mailbox);
@@ -259,27 +259,27 @@ pub(crate) fn digest_in<T: Value>(memory: &mut Vec<u8>, value: &T) -> u64 {
 /// What is wanted of a round after its deadline, or for a recording.
 #[cold]
 #[inline(never)]
-fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, world: &mut World, by_deadline: bool) {
+fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, shared: &mut Shared, by_deadline: bool) {
     if by_deadline {
-        miss(mailbox, world);
+        miss(mailbox, shared);
     }
-    if world.config.tell {
-        world.before = outputs(state);
+    if shared.config.tell {
+        shared.before = outputs(state);
     }
-    if world.config.record {
-        world.heard = mailbox.iter().map(|(q, message)| (q, digest_in(&mut world.scratch, message))).collect();
+    if shared.config.record {
+        shared.heard = mailbox.iter().map(|(q, message)| (q, digest_in(&mut shared.scratch, message))).collect();
     }
 }
 
 /// Notes who has not been heard.
-fn miss<M>(mailbox: &Mailbox<M>, world: &mut World) {
-    let others = world.others();
-    world.unheard.clear();
-    world.unheard.extend(others.filter(|q| !mailbox.has_heard(*q)));
+fn miss<M>(mailbox: &Mailbox<M>, shared: &mut Shared) {
+    let others = shared.others();
+    shared.unheard.clear();
+    shared.unheard.extend(others.filter(|q| !mailbox.has_heard(*q)));
 }
 
 /// The same in a round that lasts.
-pub(crate) struct Miss<'a>(pub(crate) &'a mut World);
+pub(crate) struct Miss<'a>(pub(crate) &'a mut Shared);
 
 impl<P: Process> PooledVisitor<P> for Miss<'_> {
     type Output = ();

@@ -1,10 +1,10 @@
 //! What the instances of a node share.
 
+use crate::InstanceId;
 use crate::clock::Pace;
 use crate::early::Kept;
-use crate::lanes::Lanes;
 use crate::limits::ROUNDS_TO_SHARE;
-use crate::node::InstanceId;
+use crate::send_queues::SendQueues;
 use crate::wire::{Header, Kind};
 use crate::{Config, Counters, Output};
 use heardof_core::context::Coin;
@@ -43,9 +43,9 @@ impl Doing {
 }
 
 #[derive(Debug)]
-pub(crate) struct World {
+pub(crate) struct Shared {
     pub(crate) config: Config,
-    pub(crate) lanes: Lanes,
+    pub(crate) send_queues: SendQueues,
     pub(crate) tells: VecDeque<(InstanceId, Output)>,
     pub(crate) counters: Counters,
     pub(crate) pace: Pace,
@@ -66,14 +66,14 @@ pub(crate) struct World {
     coins: u64,
 }
 
-impl World {
+impl Shared {
     /// Whether outputs are told to those that come late.
     pub(crate) fn passes_on<P: Process>(&self) -> bool {
         P::transferable() && self.config.passes_on
     }
-    pub(crate) fn new(config: Config, header: Header) -> World {
-        World {
-            lanes: Lanes::new(header, config.n, &config.greeting),
+    pub(crate) fn new(config: Config, header: Header) -> Shared {
+        Shared {
+            send_queues: SendQueues::new(header, config.n, &config.greeting),
             tells: VecDeque::new(),
             counters: Counters::default(),
             pace: Pace::new(&config.timing),
@@ -111,7 +111,7 @@ impl World {
 
     /// Queues a section for `to`.
     pub(crate) fn send(&mut self, to: Pid, kind: Kind, instance: InstanceId, round: u64, payload: &[u8]) {
-        let sent = self.lanes.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
+        let sent = self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
         self.counters.lane_full += u64::from(sent != Ok(true));
     }
 

@@ -166,7 +166,7 @@ impl Batch {
 }
 
 #[derive(Debug)]
-pub(crate) struct Lanes {
+pub(crate) struct SendQueues {
     me: Pid,
     n: usize,
     prefix: Vec<u8>,
@@ -183,11 +183,11 @@ pub(crate) struct Lanes {
     sealed: bool,
 }
 
-impl Lanes {
-    pub(crate) fn new(header: wire::Header, n: usize, greeting: &[u8]) -> Lanes {
+impl SendQueues {
+    pub(crate) fn new(header: wire::Header, n: usize, greeting: &[u8]) -> SendQueues {
         let (prefix, greeting) = (wire::prefix(&header), wire::said(greeting));
         let (filling, leaving) = (Batch::new(n, &prefix), Batch::new(n, &prefix));
-        Lanes { me: header.sender, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false }
+        SendQueues { me: header.sender, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false }
     }
 
     /// A message to every other process, written by `write`; false if it does not fit.
@@ -298,8 +298,8 @@ impl Lanes {
         let from = self.parts;
         frame.clear();
         frame.extend_from_slice(&self.prefix);
-        let lanes = [(Some(&self.leaving.shared), &mut self.parts.0), (own, &mut self.parts.1)];
-        for (lane, next) in lanes.into_iter().filter_map(|(lane, next)| Some((lane?, next))) {
+        let queues = [(Some(&self.leaving.shared), &mut self.parts.0), (own, &mut self.parts.1)];
+        for (lane, next) in queues.into_iter().filter_map(|(lane, next)| Some((lane?, next))) {
             loop {
                 let (bytes, count) = lane.part(*next);
                 if bytes.is_empty() || bytes.len() > room || count > messages {
@@ -333,15 +333,15 @@ mod tests {
     use crate::wire::Section;
     use proptest::prelude::*;
 
-    fn lanes(n: usize) -> Lanes {
-        Lanes::new(wire::Header { cluster: 0, fingerprint: 0, sender: Pid::new(0) }, n, b"it is me")
+    fn queues(n: usize) -> SendQueues {
+        SendQueues::new(wire::Header { cluster: 0, fingerprint: 0, sender: Pid::new(0) }, n, b"it is me")
     }
 
-    fn send(lanes: &mut Lanes, to: usize, instance: u64, round: u64, payload: &[u8]) -> bool {
+    fn send(queues: &mut SendQueues, to: usize, instance: u64, round: u64, payload: &[u8]) -> bool {
         let write = |out: &mut Vec<u8>| out.extend(payload);
         match to {
-            0 => lanes.broadcast(instance, round, write),
-            to => lanes.send(Pid::new(to), Kind::Message, instance, round, write),
+            0 => queues.broadcast(instance, round, write),
+            to => queues.send(Pid::new(to), Kind::Message, instance, round, write),
         }
         .expect("short enough")
     }
@@ -354,9 +354,9 @@ mod tests {
     }
 
     /// All that is sent, by destination: instance, round and payload of each message.
-    fn drain(lanes: &mut Lanes, n: usize) -> Vec<Vec<(u64, u64, Vec<u8>)>> {
+    fn drain(queues: &mut SendQueues, n: usize) -> Vec<Vec<(u64, u64, Vec<u8>)>> {
         let (mut sent, mut frame) = (vec![vec![]; n], vec![]);
-        while let Some(to) = lanes.next_frame(&mut frame) {
+        while let Some(to) = queues.next_frame(&mut frame) {
             assert!(frame.len() <= MAX_FRAME);
             sent[to.index()].extend(messages(&frame));
         }
@@ -365,45 +365,45 @@ mod tests {
 
     #[test]
     fn sections_are_packed_and_a_lane_is_bounded() {
-        let mut lanes = lanes(3);
+        let mut queues = queues(3);
         let payload = vec![0; 20_000];
-        let fit = (0..1000).filter(|k| send(&mut lanes, 1, 2 * k, 0, &payload)).count();
+        let fit = (0..1000).filter(|k| send(&mut queues, 1, 2 * k, 0, &payload)).count();
         assert_eq!(fit, MAX_LANE_BYTES / (20_000 + SECTION_HEADER));
-        assert!(send(&mut lanes, 2, 0, 0, &payload));
-        let long = lanes.send(Pid::new(2), Kind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
+        assert!(send(&mut queues, 2, 0, 0, &payload));
+        let long = queues.send(Pid::new(2), Kind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
         assert_eq!(long, Err(TooLarge(MAX_MESSAGE + 1)));
-        let panics = || lanes.send(Pid::new(2), Kind::Message, 1, 0, |_| panic!("as asked"));
+        let panics = || queues.send(Pid::new(2), Kind::Message, 1, 0, |_| panic!("as asked"));
         assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(panics)).is_err());
-        assert!(send(&mut lanes, 2, 1, 0, b"whole"), "what was left half-written is gone");
-        let sent = drain(&mut lanes, 3);
+        assert!(send(&mut queues, 2, 1, 0, b"whole"), "what was left half-written is gone");
+        let sent = drain(&mut queues, 3);
         assert_eq!((sent[0].len(), sent[1].len(), sent[2].len()), (0, fit, 2));
-        assert_eq!(lanes.next_frame(&mut vec![]), None);
-        let room: usize = [&lanes.filling, &lanes.leaving].map(|batch| batch.own[1].bytes.capacity()).iter().sum();
+        assert_eq!(queues.next_frame(&mut vec![]), None);
+        let room: usize = [&queues.filling, &queues.leaving].map(|batch| batch.own[1].bytes.capacity()).iter().sum();
         assert!(room <= 2 * MAX_ROOM, "{room} bytes are kept");
     }
 
     #[test]
     fn ten_thousand_equal_messages_are_one_section() {
-        let mut lanes = lanes(2);
-        (0..10_000).for_each(|k| assert!(send(&mut lanes, 1, k, 2, b"")));
+        let mut queues = queues(2);
+        (0..10_000).for_each(|k| assert!(send(&mut queues, 1, k, 2, b"")));
         let mut frame = vec![];
-        lanes.next_frame(&mut frame).expect("a frame");
+        queues.next_frame(&mut frame).expect("a frame");
         assert_eq!(frame.len(), HEADER + SECTION_HEADER + CHECKSUM);
-        (0..20_000).for_each(|k| assert!(send(&mut lanes, 1, k, 2, b"")));
-        assert_eq!(drain(&mut lanes, 2)[1].len(), 20_000, "more than a frame may speak of");
+        (0..20_000).for_each(|k| assert!(send(&mut queues, 1, k, 2, b"")));
+        assert_eq!(drain(&mut queues, 2)[1].len(), 20_000, "more than a frame may speak of");
     }
 
     #[test]
     fn hello_is_said_once_and_not_beside_anything_else() {
-        let mut lanes = lanes(3);
-        lanes.hello(Pid::new(2));
+        let mut queues = queues(3);
+        queues.hello(Pid::new(2));
         let mut frame = vec![];
-        assert_eq!((lanes.next_frame(&mut frame), lanes.next_frame(&mut vec![])), (Some(Pid::new(2)), None));
+        assert_eq!((queues.next_frame(&mut frame), queues.next_frame(&mut vec![])), (Some(Pid::new(2)), None));
         let hello = wire::decode(&frame).expect("a frame");
         assert!(hello.sections.is_empty() && hello.greeting == b"it is me");
-        lanes.hello(Pid::new(2));
-        send(&mut lanes, 0, 0, 0, b"x");
-        assert_eq!(drain(&mut lanes, 3), [vec![], vec![(0, 0, b"x".to_vec())], vec![(0, 0, b"x".to_vec())]]);
+        queues.hello(Pid::new(2));
+        send(&mut queues, 0, 0, 0, b"x");
+        assert_eq!(drain(&mut queues, 3), [vec![], vec![(0, 0, b"x".to_vec())], vec![(0, 0, b"x".to_vec())]]);
     }
 
     proptest! {
@@ -412,24 +412,24 @@ mod tests {
         fn run_lengths_and_parts_lose_nothing(
             steps in proptest::collection::vec((0usize..4, 0u64..3, 0u64..2, 0usize..3, 0usize..6), 0..200)
         ) {
-            let mut lanes = lanes(4);
+            let mut queues = queues(4);
             let (mut shared, mut own, mut sent) = (vec![], vec![vec![]; 4], vec![vec![]; 4]);
             let (mut instance, mut frame) = (0, vec![]);
             for (to, skip, round, long, take) in steps {
                 instance += skip;
                 let payload = vec![long as u8; [0, 3, 30_000][long]];
                 let message = (instance, round, payload.clone());
-                prop_assert!(send(&mut lanes, to, instance, round, &payload));
+                prop_assert!(send(&mut queues, to, instance, round, &payload));
                 if to == 0 {
                     shared.push(message);
                 } else {
                     own[to].push(message);
                 }
-                if take == 0 && let Some(to) = lanes.next_frame(&mut frame) {
+                if take == 0 && let Some(to) = queues.next_frame(&mut frame) {
                     sent[to.index()].extend(messages(&frame));
                 }
             }
-            let rest = drain(&mut lanes, 4);
+            let rest = drain(&mut queues, 4);
             for to in 1..4 {
                 let mut sent: Vec<_> = sent[to].iter().chain(&rest[to]).cloned().collect();
                 let mut expected: Vec<_> = shared.iter().chain(&own[to]).cloned().collect();
