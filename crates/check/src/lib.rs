@@ -13,6 +13,7 @@
 //! A check speaks of the sizes it names and of no other: it is not a proof.
 
 pub mod counterexample;
+mod error;
 mod explore;
 pub mod fault;
 mod formula;

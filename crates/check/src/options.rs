@@ -1,18 +1,21 @@
 //! What to check, and what is refused.
 
+pub use crate::error::CheckError;
+
 use crate::fault::possible;
 use crate::hash::FastMap;
-use crate::step::MOST_REQUESTS;
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Kind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
-use std::fmt;
 use std::ops::RangeInclusive;
 
 /// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are enough.
 pub const MAX_N: usize = 12;
+
+/// The most requests that a process may choose from: with none, and two coins, they fit into a set of 64.
+pub(crate) const MOST_REQUESTS: usize = 31;
 
 /// The largest n that is checked unasked because the first fault needs so many processes.
 const FIRST_FAULTY: usize = 7;
@@ -118,67 +121,6 @@ impl Options {
         self.phases.unwrap_or(if a.rounds.len() == 1 { n + 1 } else { 2 })
     }
 }
-
-/// Why something is not checked. Nothing is skipped silently.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum CheckError {
-    /// There is no such parameter.
-    UnknownParameter {
-        /// What was asked for.
-        name: String,
-        /// What there is.
-        known: Vec<String>,
-    },
-    /// No value of the parameters satisfies the algorithm's constraint at this n.
-    NoParameters {
-        /// The number of processes.
-        n: usize,
-    },
-    /// Inputs of this sort are not enumerated.
-    Inputs {
-        /// The sort.
-        sort: String,
-    },
-    /// Too large to enumerate.
-    TooLarge {
-        /// What.
-        what: String,
-        /// How large it would be.
-        size: String,
-        /// What to lower.
-        advice: String,
-    },
-    /// A predicate or an algorithm outside what the checker covers.
-    Unsupported {
-        /// What, and why.
-        what: String,
-    },
-    /// A function of the specification, or `init`, `coordinator`, `halted`, is stuck.
-    Stuck {
-        /// The function.
-        function: String,
-        /// Why.
-        why: Stuck,
-    },
-}
-
-impl fmt::Display for CheckError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            CheckError::UnknownParameter { name, known } if known.is_empty() => write!(f, "no parameter `{name}`: there are none"),
-            CheckError::UnknownParameter { name, known } => write!(f, "no parameter `{name}`: there are {}", known.join(", ")),
-            CheckError::NoParameters { n } => write!(f, "n = {n}: no admissible parameters"),
-            CheckError::Inputs { sort } => {
-                write!(f, "inputs of sort {sort} are not enumerated; give the algorithm a word or an enum as its type parameter")
-            }
-            CheckError::TooLarge { what, size, advice } => write!(f, "{what}: {size}; {advice}"),
-            CheckError::Unsupported { what } => write!(f, "not checked: {what}"),
-            CheckError::Stuck { function, why } => write!(f, "`{function}` has no result: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for CheckError {}
 
 /// The admissible parameters at `n`, one of each class of equivalent ones.
 ///

@@ -12,12 +12,15 @@
 //! equal processes being interchangeable, 10 · 3 rows.
 
 mod draw;
+mod forged;
 mod outcomes;
 mod situation;
 
-pub use draw::{Draw, Draws, MOST_REQUESTS};
+pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
 pub use situation::{Situation, Viewed};
+
+pub(crate) use crate::fault::subsets;
 
 use crate::fault::Fault;
 use crate::hash::{FastMap, Interner};
@@ -226,16 +229,6 @@ impl<'m> Stepper<'m> {
         let first = self.first(proc);
         self.procs.number((first, local))
     }
-}
-
-/// Every subset of a mask, the empty one first.
-pub fn subsets(mask: u64) -> impl Iterator<Item = u64> {
-    let mut next = Some(0u64);
-    std::iter::from_fn(move || {
-        let this = next?;
-        next = if this == mask { None } else { Some((this.wrapping_sub(mask)) & mask) };
-        Some(this)
-    })
 }
 
 /// Sorts the words of the processes outside `apart`, with their kernel bits if these matter.

@@ -1,5 +1,7 @@
 //! `bench`: how many decisions a second, at what cost, on real sockets.
 
+pub use crate::typed::Benched;
+
 use crate::args;
 use crate::check::{admissible, no_parameters};
 use crate::cluster::written;
@@ -10,9 +12,7 @@ use crate::show::{grouped, json, now, program, spinner, table};
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
-use heardof_core::process::Process;
-use heardof_net::{Cluster, Load, Measured, NetError, ServeOptions, Subject, load};
-use heardof_node::InstanceId;
+use heardof_net::{Cluster, Load, Measured, ServeOptions};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -22,30 +22,6 @@ use std::time::Duration;
 
 /// How long processes wait for each other.
 const PATIENCE: Duration = Duration::from_secs(10);
-
-/// An algorithm that can be put under load, with its types erased.
-pub struct Benched {
-    /// Its name.
-    pub name: &'static str,
-    /// Its parameters under load: name and value.
-    pub parameters: &'static [(&'static str, &'static str)],
-    run: Box<Run>,
-}
-
-type Run = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, NetError> + Send + Sync;
-
-impl Benched {
-    /// The algorithm `P`: what is proposed, and a digest of what is decided.
-    pub fn new<P: Process>(
-        name: &'static str,
-        parameters: &'static [(&'static str, &'static str)],
-        input: fn(InstanceId, Pid) -> P::Input,
-        decision: fn(&P) -> u64,
-    ) -> Benched {
-        let subject = Subject::<P> { input, decision };
-        Benched { name, parameters, run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &subject)) }
-    }
-}
 
 type RunLoaded<'a> = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, Failure> + 'a;
 

@@ -1,13 +1,13 @@
 //! `check`: figures as a table, violations as runs that a person can follow.
 
 use crate::args;
-use crate::list::constraint;
 use crate::page::story::Story;
 use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_check::{CheckError, Counterexample, Options, Report, Values, Violation, induction};
+use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, Kind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use heardof_core::{Bounds, Datum, Pid, Sort};
@@ -459,4 +459,13 @@ pub fn cpu_seconds() -> Option<f64> {
     let mut fields = after.split_whitespace().skip(11);
     let (user, system): (f64, f64) = (fields.next()?.parse().ok()?, fields.next()?.parse().ok()?);
     Some((user + system) / 100.0)
+}
+
+/// What the parameters must satisfy, in the papers' notation; empty if they may be anything.
+pub(crate) fn constraint(a: &Algorithm) -> String {
+    let formula = |s: &heardof_core::ir::SpecText| match &s.function.body {
+        Ok(body) => explain_expr(a, Place::Spec(s), body),
+        Err(native) => format!("{}, which is native: {native}", s.name),
+    };
+    a.specs.iter().filter(|s| s.kind == Kind::Resilience).map(formula).collect::<Vec<_>>().join(" and ")
 }

@@ -1,12 +1,13 @@
 //! `list` and `explain`: what an algorithm is, from its text.
 
 use crate::args;
+use crate::check::constraint;
 use crate::gallery::gallery;
 use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, table};
 use crate::{Failure, Verdict};
 use heardof_core::Sort;
-use heardof_core::ir::explain::{Place, explain as in_papers_notation, explain_expr};
+use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
 use heardof_core::ir::transfer::{Transfer, transfers};
 use heardof_core::ir::{Algorithm, Kind, Node};
@@ -67,15 +68,6 @@ fn facts(a: &Algorithm) -> Facts {
         claims: claims(a),
         native: a.all_functions().filter_map(|f| f.body.as_ref().err().map(|why| format!("{}: {why}", f.name))).collect(),
     }
-}
-
-/// What the parameters must satisfy, in the papers' notation; empty if they may be anything.
-pub(crate) fn constraint(a: &Algorithm) -> String {
-    let formula = |s: &heardof_core::ir::SpecText| match &s.function.body {
-        Ok(body) => explain_expr(a, Place::Spec(s), body),
-        Err(native) => format!("{}, which is native: {native}", s.name),
-    };
-    a.specs.iter().filter(|s| s.kind == Kind::Resilience).map(formula).collect::<Vec<_>>().join(" and ")
 }
 
 /// Whether the algorithm blocks in every round until it has heard enough. Then its safety predicates are enforced by waiting; otherwise

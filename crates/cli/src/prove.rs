@@ -1,20 +1,25 @@
 //! `prove`: every verification condition, for all n.
 
+mod explain_proof;
+mod html;
+mod infer;
+mod second;
+
 use crate::args;
 use crate::check::threads;
-use crate::html::Page;
 use crate::refuted::{self, Refuted};
 use crate::registry::{Entry, Registry};
-use crate::second::{self, Opinion};
 use crate::show::{json, now, spinner, table};
 use crate::ways::Known;
-use crate::{Failure, Verdict, explain_proof};
+use crate::{Failure, Verdict};
 use heardof_prove::condition::Problem;
 use heardof_prove::explain;
 use heardof_prove::minimal::minimise;
 use heardof_prove::prove::{self, Method, Proof, Settings};
 use heardof_prove::solver::{self, Choice};
 use heardof_prove::vacuity::{self, Consistency};
+use html::ProofPage;
+use second::Opinion;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,7 +28,7 @@ use std::time::Instant;
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     if args.infer {
-        return crate::infer::infer(registry, args);
+        return infer::infer(registry, args);
     }
     if args.list || args.show {
         return list(registry, args);
@@ -35,7 +40,7 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let settings = Settings { solver: solver(args)?, seed: args.solver_seed, timeout: args.timeout, threads: threads(args.threads) };
     // What else is asked for takes solvers, too: then it is one algorithm after the other.
     let together = if args.asks_for_proofs() || args.vacuity { 1 } else { problems.len().max(1) };
-    let mut found = Found { verdict: Verdict::Holds, results: vec![], page: Page::default(), known };
+    let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
     for (entries, problems) in entries.chunks(together).zip(problems.chunks(together)) {
         prove_these(entries, problems, args, &settings, &mut found)?;
     }
@@ -107,7 +112,7 @@ fn problem(entry: &Entry, args: &args::Prove) -> Result<Problem, Failure> {
 struct Found {
     verdict: Verdict,
     results: Vec<Value>,
-    page: Page,
+    page: ProofPage,
     known: Known,
 }
 

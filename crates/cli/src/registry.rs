@@ -1,9 +1,8 @@
 //! The algorithms that a command line knows, each with its types erased.
 
 use crate::Failure;
-use crate::bench::Benched;
-use crate::source::Place;
 use crate::text::{Lazy, Text};
+use crate::typed::Benched;
 use heardof_core::describe::DescribeError;
 use heardof_core::ir::{Algorithm, Function, Kind, Pos, SpecText};
 use heardof_core::machine::Compiled;
@@ -352,6 +351,19 @@ impl Registry {
         };
         Err(Failure::usage(format!("unknown algorithm `{name}`: {hint}")))
     }
+}
+
+/// Where an algorithm was read.
+#[derive(Clone, Debug)]
+pub struct Place {
+    /// The word of the command line that asked for it.
+    pub word: String,
+    /// What means this algorithm and no other: the file, with `:name` if there are several in it.
+    pub argument: String,
+    /// The file with its specification, as a person calls it.
+    pub file: String,
+    /// Where in it that begins.
+    pub at: Pos,
 }
 
 #[cfg(test)]

@@ -1,26 +1,13 @@
 //! Files in place of names: what is read, how its errors are shown, and what a file is called.
 
 use crate::args::Command;
-use crate::registry::Registry;
+use crate::registry::{Place, Registry};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use heardof_core::ir::Pos;
 use heardof_reader::{Diagnostic, File, Read, Reading};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Read as _};
 use std::path::{Path, PathBuf};
-
-/// Where an algorithm was read.
-#[derive(Clone, Debug)]
-pub struct Place {
-    /// The word of the command line that asked for it.
-    pub word: String,
-    /// What means this algorithm and no other: the file, with `:name` if there are several in it.
-    pub argument: String,
-    /// The file with its specification, as a person calls it.
-    pub file: String,
-    /// Where in it that begins.
-    pub at: Pos,
-}
 
 /// Whether a word of the command line is a file, not a name.
 pub fn is_file(word: &str) -> bool {

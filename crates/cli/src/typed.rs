@@ -1,10 +1,12 @@
 //! What needs the types of an algorithm: running and simulating it. All of this is compiled for each of them.
 
 use crate::Failure;
+use heardof_core::Process;
 use heardof_core::describe::Described;
 use heardof_core::trace::Trace;
 use heardof_core::{Datum, Pid, State, Value};
-use heardof_net::{Cluster, Load, Measured, NetError, News, Options, Outcome, ServeOptions};
+use heardof_net::{Cluster, Load, Measured, NetError, News, Options, Outcome, ServeOptions, Subject, load};
+use heardof_node::InstanceId;
 use heardof_sim::oracle::Oracle;
 use heardof_sim::{Choices, Judged, Plan, Swarm, Tally, What};
 use std::marker::PhantomData;
@@ -28,7 +30,7 @@ pub trait Typed: Send + Sync {
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
     /// What the processes recorded of one instance of a simulated run, and who survived it.
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure>;
-    /// Puts one process of it under load. Those that are compiled have a registration of their own for it: [`crate::bench::Benched`].
+    /// Puts one process of it under load. Those that are compiled have a registration of their own for it: [`Benched`].
     fn load(&self, _: &Cluster, _: Pid, _: &ServeOptions, _: Load) -> Result<Measured, Failure> {
         Err(Failure::usage("this algorithm cannot be put under load"))
     }
@@ -157,5 +159,29 @@ pub fn default_input(sort: &heardof_core::Sort, index: usize, n: usize) -> Optio
             let all = sort.enumerate(&bounds);
             all.get(index % all.len().max(1)).cloned()
         }
+    }
+}
+
+/// An algorithm that can be put under load, with its types erased.
+pub struct Benched {
+    /// Its name.
+    pub name: &'static str,
+    /// Its parameters under load: name and value.
+    pub parameters: &'static [(&'static str, &'static str)],
+    pub(crate) run: Box<Run>,
+}
+
+type Run = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, NetError> + Send + Sync;
+
+impl Benched {
+    /// The algorithm `P`: what is proposed, and a digest of what is decided.
+    pub fn new<P: Process>(
+        name: &'static str,
+        parameters: &'static [(&'static str, &'static str)],
+        input: fn(InstanceId, Pid) -> P::Input,
+        decision: fn(&P) -> u64,
+    ) -> Benched {
+        let subject = Subject::<P> { input, decision };
+        Benched { name, parameters, run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &subject)) }
     }
 }

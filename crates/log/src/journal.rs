@@ -9,8 +9,11 @@
 //!
 //! So the values of a log are written once. A mark waits for the next vote: whoever has forgotten how far it was finds out.
 
+mod batches;
+
+pub(crate) use batches::visit_file;
+
 use crate::batch::Batch;
-use crate::files::visit_file;
 use crate::machine::{StateMachine, TakePiece};
 use crate::planted::{Bug, planted};
 use crate::replica::{Incarnations, Past, Replica, Vote, WINDOW};

@@ -88,7 +88,6 @@ mod run;
 pub mod server;
 mod sessions;
 pub mod snapshot;
-mod stream;
 
 pub use batch::{Batch, MAX_COMMAND};
 pub use config::{Config, Setup, certificate_names};

@@ -15,7 +15,7 @@
 //! | `embedded` | commands of the program that the replica is part of |
 //! | `handle`, `waiting` | what a protocol may ask of the replica; clients that wait until there is something for them |
 //! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
-//! | `serving`, `streams` | serves replicas that are behind, with slots of the log or with the state |
+//! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
 //! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
 //! | `startup` | asks whether an earlier incarnation of a replica without a disk may have voted |
 //! | `membership`, `versions` | which replicas there are, and which commands all of them know |
@@ -37,6 +37,7 @@ mod serving;
 mod shutdown;
 mod startup;
 mod streams;
+mod transfer;
 mod versions;
 mod waiting;
 

@@ -8,11 +8,11 @@
 //! A client that does not read what it is sent is not read either, and is hung up on when too much waits: it harms nobody else.
 
 use crate::address::{Endpoint, Tag};
+use crate::error::would_block;
 use crate::listener::Listener;
 use crate::queue::Queue;
 use crate::stream::{Stream, ends_when_dead, ends_when_lost};
 use crate::tls::Tls;
-use crate::transport::would_block;
 use heardof_core::Pid;
 use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};

@@ -18,7 +18,7 @@
 //! address = "127.0.0.1:7000"
 //! ```
 
-use crate::{Endpoint, NetError, TransportKind};
+use crate::{Endpoint, NetError};
 use heardof_core::value::Value;
 use heardof_core::{Datum, MAX_PROCESSES, Pid, Sort};
 use serde::Deserialize;
@@ -316,5 +316,33 @@ pub fn duration(text: &str) -> Option<Duration> {
         "s" => Some(Duration::from_secs(count)),
         "m" => count.checked_mul(60).map(Duration::from_secs),
         _ => None,
+    }
+}
+
+/// How frames travel.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TransportKind {
+    /// One datagram a frame.
+    Udp,
+    /// A connection each way, frames with their length before them.
+    Tcp,
+    /// The same with TLS 1.3: both sides show the certificate of their process.
+    Tls,
+}
+
+impl TransportKind {
+    /// By its name in cluster files and on the command line.
+    pub fn from_name(name: &str) -> Option<TransportKind> {
+        [TransportKind::Udp, TransportKind::Tcp, TransportKind::Tls].into_iter().find(|kind| kind.to_string() == name)
+    }
+}
+
+impl fmt::Display for TransportKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            TransportKind::Udp => "udp",
+            TransportKind::Tcp => "tcp",
+            TransportKind::Tls => "tls",
+        })
     }
 }

@@ -128,3 +128,8 @@ impl std::error::Error for NetError {
         }
     }
 }
+
+/// Whether a call found nothing to do, now.
+pub(crate) fn would_block(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::WouldBlock
+}

@@ -6,7 +6,7 @@
 
 use crate::NetError;
 use crate::address::{Address, Tag};
-use crate::transport::would_block;
+use crate::error::would_block;
 use heardof_core::Pid;
 use mio::net::{TcpListener, TcpStream, UdpSocket};
 use mio::{Events, Interest, Poll, Registry, Token, Waker};

@@ -271,6 +271,31 @@ impl Refusals {
     }
 }
 
+/// How many who are refused are told of in one turn.
+const REFUSED: usize = 16;
+
+/// What goes wrong on a network and stops nobody.
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    /// Frames dropped because too much waits.
+    pub(crate) overflow: u64,
+    /// Datagrams and connections of nobody in the cluster.
+    pub(crate) strangers: u64,
+    /// Who is refused, and why, since somebody last looked.
+    pub(crate) refused: Vec<Refused>,
+}
+
+impl Losses {
+    /// A datagram or a connection is of no use.
+    #[cold]
+    pub(crate) fn refuse(&mut self, peer: Option<Pid>, address: SocketAddr, why: Why) {
+        self.strangers += 1;
+        if self.refused.len() < REFUSED {
+            self.refused.push(Refused { peer, address, why });
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

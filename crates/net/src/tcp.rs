@@ -15,11 +15,11 @@
 use crate::Cluster;
 use crate::address::{Endpoint, Tag};
 use crate::clock::now;
+use crate::error::would_block;
 use crate::listener::Listener;
-use crate::refused::Why;
+use crate::refused::{Losses, Why};
 use crate::stream::{Stream, ends_when_lost};
 use crate::tls::Tls;
-use crate::transport::{Losses, would_block};
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROOM};
 use mio::event::Event;

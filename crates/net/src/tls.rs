@@ -10,8 +10,8 @@
 //!
 //! Clients need no certificate. They see that of the process; who shows one of the authority is no client, but somebody whom it vouches for.
 
+use crate::error::would_block;
 use crate::refused::Why;
-use crate::transport::would_block;
 use crate::{Cluster, NetError};
 use heardof_core::Pid;
 use mio::net::TcpStream;

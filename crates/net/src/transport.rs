@@ -5,73 +5,18 @@
 
 use crate::clock::now;
 use crate::listener::Listener;
-use crate::refused::{Refused, Why};
+use crate::refused::Losses;
 use crate::tcp::Tcp;
 use crate::tls::Tls;
 use crate::udp::Udp;
-use crate::{Cluster, NetError};
+use crate::{Cluster, NetError, TransportKind};
 use heardof_core::Pid;
 use mio::{Events, Poll, Registry};
-use std::fmt;
-use std::io::{self, ErrorKind};
-use std::net::SocketAddr;
+use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 /// How many readiness events are taken at once. More stay with the system for the next turn.
 const EVENTS: usize = 256;
-
-/// How frames travel.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TransportKind {
-    /// One datagram a frame.
-    Udp,
-    /// A connection each way, frames with their length before them.
-    Tcp,
-    /// The same with TLS 1.3: both sides show the certificate of their process.
-    Tls,
-}
-
-impl TransportKind {
-    /// By its name in cluster files and on the command line.
-    pub fn from_name(name: &str) -> Option<TransportKind> {
-        [TransportKind::Udp, TransportKind::Tcp, TransportKind::Tls].into_iter().find(|kind| kind.to_string() == name)
-    }
-}
-
-impl fmt::Display for TransportKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            TransportKind::Udp => "udp",
-            TransportKind::Tcp => "tcp",
-            TransportKind::Tls => "tls",
-        })
-    }
-}
-
-/// How many who are refused are told of in one turn.
-const REFUSED: usize = 16;
-
-/// What goes wrong on a network and stops nobody.
-#[derive(Debug, Default)]
-pub(crate) struct Losses {
-    /// Frames dropped because too much waits.
-    pub(crate) overflow: u64,
-    /// Datagrams and connections of nobody in the cluster.
-    pub(crate) strangers: u64,
-    /// Who is refused, and why, since somebody last looked.
-    pub(crate) refused: Vec<Refused>,
-}
-
-impl Losses {
-    /// A datagram or a connection is of no use.
-    #[cold]
-    pub(crate) fn refuse(&mut self, peer: Option<Pid>, address: SocketAddr, why: Why) {
-        self.strangers += 1;
-        if self.refused.len() < REFUSED {
-            self.refused.push(Refused { peer, address, why });
-        }
-    }
-}
 
 enum Link {
     Udp(Udp),
@@ -153,9 +98,4 @@ impl Transport {
             Link::Tcp(tcp) => tcp.flush(),
         }
     }
-}
-
-/// Whether a call found nothing to do, now.
-pub(crate) fn would_block(error: &io::Error) -> bool {
-    error.kind() == ErrorKind::WouldBlock
 }

@@ -1,7 +1,7 @@
 //! Frames as UDP datagrams. Who sends is told by the source address: a process sends from the socket it listens at.
 
-use crate::refused::Why;
-use crate::transport::{Losses, would_block};
+use crate::error::would_block;
+use crate::refused::{Losses, Why};
 use heardof_core::Pid;
 use heardof_node::limits::MAX_FRAME;
 use mio::net::UdpSocket;

@@ -2,10 +2,11 @@
 
 use crate::chance::Chance;
 use crate::faults::{Fired, Kind};
-use crate::oracle::{Bound, Findings, Oracle, is_true};
+use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
 use crate::planted::{Bug, planted};
 use crate::run::{Outcome, Task, run};
+use crate::task::is_true;
 use crate::told::first;
 use heardof_core::describe::{Described, describe};
 use heardof_core::ir::transfer::passes_on;

@@ -32,6 +32,7 @@ pub mod planted;
 #[cfg(not(feature = "canaries"))]
 mod planted;
 pub mod run;
+mod task;
 mod told;
 mod traces;
 

@@ -1,6 +1,6 @@
 //! Whether the survivors of a run can be asked to decide.
 
-use crate::oracle::is_true;
+use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Kind;
 use heardof_core::process::Rounds;

@@ -5,7 +5,7 @@ use crate::disk::{Disk, Found, Written};
 use crate::faults::Fired;
 use crate::oracle::Recording;
 use crate::plan::Plan;
-use crate::run::Task;
+use crate::task::Task;
 use heardof_core::process::Process;
 use heardof_core::{Pid, Set};
 use heardof_node::storage::Entry;

@@ -13,6 +13,7 @@ pub use bound::Bound;
 
 use crate::liveness::terminates;
 use crate::planted::{Bug, planted};
+use crate::task::is_true;
 use heardof_core::describe::{Described, describe};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Kind;
@@ -331,11 +332,6 @@ impl<P: Specified> Run<'_, P> {
             }
         }
     }
-}
-
-/// A claim without a result does not hold. Outside of the safety predicates that can happen to one that is proved to be defined.
-pub(crate) fn is_true(claim: impl FnOnce() -> bool) -> bool {
-    std::panic::catch_unwind(std::panic::AssertUnwindSafe(claim)).unwrap_or(false)
 }
 
 /// What a process sees in a round that it recorded.

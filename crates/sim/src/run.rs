@@ -3,6 +3,8 @@
 //! First the storm, in which everything goes wrong that the plan says. Then everything is healed but for those that have crashed for good, and
 //! each of the others proposes what it has not heard of yet: whoever can decide has to decide.
 
+pub use crate::task::Task;
+
 use crate::agenda::Agenda;
 use crate::chance::Chance;
 use crate::faults::{Fired, Kind, MS, Window, windows};
@@ -13,7 +15,6 @@ use crate::oracle::{Findings, Oracle, Recording};
 use crate::plan::Plan;
 use crate::told;
 use heardof_core::Pid;
-use heardof_core::process::Process;
 use heardof_core::spec::Specified;
 use heardof_node::{Alarm, InstanceId};
 use std::cell::RefCell;
@@ -46,19 +47,6 @@ const IDLE: u64 = 300;
 
 /// How long a full disk is left alone before the next try, in nanoseconds.
 const FULL: u64 = 10 * MS;
-
-/// What the processes propose, and the parameters of the instances.
-#[derive(Clone, Debug)]
-pub struct Task<P: Process> {
-    /// For each instance the input of each process.
-    pub inputs: Vec<Vec<P::Input>>,
-    /// The parameters of all instances.
-    pub parameters: P::Parameters,
-    /// Whether decided processes tell their outputs to those that come late.
-    pub passes_on: bool,
-    /// What applications are told while it runs: which instance, whose application, the outputs.
-    pub told: RefCell<Vec<(InstanceId, Pid, P)>>,
-}
 
 /// What came of a run.
 #[derive(Clone, Debug, Default)]

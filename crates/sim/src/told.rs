@@ -1,7 +1,7 @@
 //! What applications are told, judged by itself: all that one could test who had no recordings and no model.
 
-use crate::oracle::{Oracle, is_true};
-use crate::run::Task;
+use crate::oracle::Oracle;
+use crate::task::{Task, is_true};
 use heardof_core::process::Process;
 use heardof_core::spec::{SpecFn, Specified};
 use heardof_core::{Context, Phase, Pid, Set, System};

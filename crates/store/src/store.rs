@@ -27,8 +27,8 @@ mod strings;
 mod table;
 mod watched;
 
-use crate::resp::{AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, parse};
-use commands::{Group, Kind, find, refusal};
+use crate::encoding::{AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, parse};
+use commands::{CommandKind, Group, find, refusal};
 use heardof_log::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine};
 use locks::Locks;
 use numbers::{integer, is};
@@ -157,7 +157,7 @@ impl Store {
             return Ok(());
         };
         let name = command.name;
-        if !out.new && matches!(command.kind, Kind::New | Kind::Waits) {
+        if !out.new && matches!(command.kind, CommandKind::New | CommandKind::Waits) {
             out.line("-ERR unknown command");
             return Ok(());
         }
@@ -331,7 +331,7 @@ impl StateMachine for Store {
         name.is_some_and(|name| {
             !is(name, "SET")
                 && !is(name, "INCR")
-                && find(name).is_some_and(|command| command.kind == Kind::Reads || READS.contains(&command.name))
+                && find(name).is_some_and(|command| command.kind == CommandKind::Reads || READS.contains(&command.name))
         })
     }
 

@@ -7,13 +7,11 @@
 //! only process 0 speaks, its coin is true in `update`, too.
 
 use super::Stepper;
+use crate::options::MOST_REQUESTS;
 use heardof_core::Datum;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
 use std::rc::Rc;
-
-/// The most requests that a process may choose from: with none, and two coins, they fit into a set of 64.
-pub const MOST_REQUESTS: usize = 31;
 
 /// The coin and the request of a process in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]

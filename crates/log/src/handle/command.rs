@@ -16,7 +16,7 @@ const PART: usize = crate::MAX_COMMAND - HEAD;
 
 /// What a record of the log is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Kind {
+pub(crate) enum RecordKind {
     /// The last part of a command, or the whole.
     Last,
     /// A part after which others come.
@@ -28,7 +28,7 @@ pub(crate) enum Kind {
 /// A record of the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Record<'a> {
-    pub(crate) kind: Kind,
+    pub(crate) kind: RecordKind,
     /// The [version](crate::State::VERSION) of the command.
     pub(crate) version: u16,
     /// Which run of which program has proposed it.
@@ -47,9 +47,9 @@ impl<'a> Record<'a> {
         let (incarnation, rest) = rest.split_first_chunk::<8>()?;
         let (number, bytes) = rest.split_first_chunk::<8>()?;
         let kind = match kind {
-            0 => Kind::Last,
-            1 => Kind::Part,
-            2 => Kind::Read,
+            0 => RecordKind::Last,
+            1 => RecordKind::Part,
+            2 => RecordKind::Read,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));
@@ -67,11 +67,11 @@ impl<'a> Record<'a> {
 }
 
 /// The parts of a command, the last one marked. An empty command is one part.
-pub(crate) fn parts(command: &[u8]) -> impl Iterator<Item = (Kind, &[u8])> {
+pub(crate) fn parts(command: &[u8]) -> impl Iterator<Item = (RecordKind, &[u8])> {
     let count = command.len().div_ceil(PART).max(1);
     (1..=count).map(move |k| {
         let end = command.len().min(k * PART);
-        (if k == count { Kind::Last } else { Kind::Part }, &command[(k - 1) * PART..end])
+        (if k == count { RecordKind::Last } else { RecordKind::Part }, &command[(k - 1) * PART..end])
     })
 }
 
@@ -92,7 +92,7 @@ mod tests {
                 assert!(written.len() <= crate::MAX_COMMAND);
                 assert_eq!(Record::read(&written), Some(record));
                 whole.extend_from_slice(bytes);
-                ends += usize::from(kind == Kind::Last);
+                ends += usize::from(kind == RecordKind::Last);
             }
             assert_eq!((whole, ends), (command, 1), "{length} bytes");
         }

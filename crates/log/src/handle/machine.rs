@@ -1,6 +1,6 @@
 //! A state as the log replicates it: each command is executed once, and one that panics changes nothing.
 
-use super::command::{Kind, Record};
+use super::command::{Record, RecordKind};
 use super::requests::Requests;
 use super::snapshot::{Reading, Snapshot};
 use super::undo::Undo;
@@ -110,11 +110,11 @@ impl<S: State> Machine<S> {
             return None;
         }
         (proposer.last, proposer.time) = (record.number, time);
-        if record.kind == Kind::Last && proposer.parts.is_empty() {
+        if record.kind == RecordKind::Last && proposer.parts.is_empty() {
             return Some(record.bytes.into());
         }
         proposer.parts.extend_from_slice(record.bytes);
-        (record.kind == Kind::Last).then(|| std::mem::take(&mut proposer.parts).into())
+        (record.kind == RecordKind::Last).then(|| std::mem::take(&mut proposer.parts).into())
     }
 
     fn execute(&mut self, record: &Record<'_>) {
@@ -150,7 +150,7 @@ fn understand<S: State>(version: u16) {
 impl<S: State> StateMachine for Machine<S> {
     fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
         match Record::read(command) {
-            Some(record) if record.kind == Kind::Read => {
+            Some(record) if record.kind == RecordKind::Read => {
                 let mut requests = self.requests.borrow_mut();
                 if record.incarnation == requests.incarnation {
                     requests.answer(record.number, self.undo.state());
@@ -163,7 +163,7 @@ impl<S: State> StateMachine for Machine<S> {
     }
 
     fn is_read(&self, command: &[u8]) -> bool {
-        Record::read(command).is_some_and(|record| record.kind == Kind::Read)
+        Record::read(command).is_some_and(|record| record.kind == RecordKind::Read)
     }
 
     fn time(&mut self, now: u64) {

@@ -1,6 +1,6 @@
 //! Requests of this program that have no answer yet. The replica's thread owns them: the state machine answers, the queue submits.
 
-use super::command::{Kind, Record, parts};
+use super::command::{Record, RecordKind, parts};
 use super::pending::Sender;
 use super::strings::Strings;
 use crate::{Error, State};
@@ -44,7 +44,7 @@ impl<S: State> Requests<S> {
             let number = self.next_part;
             self.next_part += 1;
             let record = Record { kind, version, incarnation: self.incarnation, number, bytes };
-            self.parts.push(Part { number, answer: answer.take_if(|_| kind == Kind::Last) }, |out| record.write(out));
+            self.parts.push(Part { number, answer: answer.take_if(|_| kind == RecordKind::Last) }, |out| record.write(out));
         }
     }
 
@@ -70,7 +70,7 @@ impl<S: State> Requests<S> {
     pub(crate) fn ask(&mut self) -> Option<Vec<u8>> {
         let number = self.unasked.pop_front()?;
         let mut record = Vec::new();
-        Record { kind: Kind::Read, version: 0, incarnation: self.incarnation, number, bytes: &[] }.write(&mut record);
+        Record { kind: RecordKind::Read, version: 0, incarnation: self.incarnation, number, bytes: &[] }.write(&mut record);
         Some(record)
     }
 

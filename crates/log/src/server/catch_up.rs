@@ -5,12 +5,12 @@
 use super::connections::Connections;
 use super::messages::{FOLLOW, frame, kind};
 use super::serving::free;
+use super::transfer::StateReceiver;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::snapshot::{Incoming, SnapshotId};
-use crate::stream::StateReceiver;
 use heardof_net::{ClientId, Clients};
 
 /// How long a replica that is behind waits for an answer before it asks the next one, in nanoseconds.

@@ -1,10 +1,10 @@
-//! The state for a replica that is behind, while it is written: see [`crate::stream`]. Replicas of earlier versions get [snapshots](super::serving).
+//! The state for a replica that is behind, while it is written: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
 
 use super::catch_up::SILENT;
 use super::serving::free;
+use super::transfer::{StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
-use crate::stream::{StateSender, StateSource};
 use heardof_net::{ClientId, Clients};
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -5,7 +5,7 @@ use super::{
     AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH, WATCH_KEYS, WRONG_PASSWORD,
     put_bulk, put_request,
 };
-use crate::store::commands::{Command, Group, Kind, find, refusal};
+use crate::store::commands::{Command, CommandKind, Group, find, refusal};
 use crate::store::parts::{HEAD, part};
 use heardof_log::batch::MAX_COMMAND;
 use heardof_log::server::{ReplicaHandle, Wait, Wake};
@@ -143,7 +143,7 @@ impl Speaker {
             return None;
         }
         self.unknown = replica.version().is_none()
-            && find(word).is_some_and(|command| command.kind != Kind::Reads || matches!(command.name, "WATCH" | "EXEC"));
+            && find(word).is_some_and(|command| command.kind != CommandKind::Reads || matches!(command.name, "WATCH" | "EXEC"));
         self.holds = self.unknown || is("QUIT") || is("EXEC") && self.watched.iter().any(|watched| watched.digest.is_none());
         Some(self.holds)
     }
@@ -172,7 +172,7 @@ impl Speaker {
             }
             return self.says(replica, &refusal(words).unwrap_or_default());
         };
-        let is_unknown = matches!(command.kind, Kind::New | Kind::Waits) && replica.version() == Some(EARLIER);
+        let is_unknown = matches!(command.kind, CommandKind::New | CommandKind::Waits) && replica.version() == Some(EARLIER);
         match &mut self.together {
             together if is_unknown => {
                 together.iter_mut().for_each(|together| together.spoilt = true);
@@ -186,7 +186,7 @@ impl Speaker {
             }
             Some(together) => {
                 put_request(&mut together.requests, words);
-                together.random |= command.kind == Kind::Random;
+                together.random |= command.kind == CommandKind::Random;
                 self.says(replica, "+QUEUED");
             }
         }
@@ -195,16 +195,16 @@ impl Speaker {
     fn execute(&mut self, command: &Command, words: &[&[u8]], request: &[u8], replica: &mut dyn ReplicaHandle) {
         let is_marked = match replica.version() {
             // The first one says for all that follow by which commands the log goes.
-            Some(0) => command.kind != Kind::Reads,
+            Some(0) => command.kind != CommandKind::Reads,
             Some(EARLIER) => false,
             _ => command.kind.is_marked(),
         };
-        if request.first() == Some(&b'*') && !self.three && !is_marked && command.kind != Kind::Random {
+        if request.first() == Some(&b'*') && !self.three && !is_marked && command.kind != CommandKind::Random {
             return self.submit(request, replica);
         }
-        let mut whole = self.head(command.kind == Kind::Random, is_marked, replica);
+        let mut whole = self.head(command.kind == CommandKind::Random, is_marked, replica);
         put_request(&mut whole, words);
-        if command.kind == Kind::Waits {
+        if command.kind == CommandKind::Waits {
             self.waits = Waits::new(command.name, words, &whole);
         }
         self.submit(&whole, replica);

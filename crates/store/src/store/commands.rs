@@ -18,10 +18,10 @@ pub(crate) enum Group {
 
 /// What is special about a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Kind {
+pub(crate) enum CommandKind {
     /// It may change something.
     Writes,
-    /// The same, and in logs of commit 4b19c3d, which do not [mark](crate::resp::NEW) it, it did that in another way.
+    /// The same, and in logs of commit 4b19c3d, which do not [mark](crate::encoding::NEW) it, it did that in another way.
     Changed,
     /// The same, and there it was unknown.
     New,
@@ -33,10 +33,10 @@ pub(crate) enum Kind {
     Waits,
 }
 
-impl Kind {
+impl CommandKind {
     /// Whether the log says that it is meant as it is now.
     pub(crate) fn is_marked(self) -> bool {
-        matches!(self, Kind::Changed | Kind::New | Kind::Waits)
+        matches!(self, CommandKind::Changed | CommandKind::New | CommandKind::Waits)
     }
 }
 
@@ -47,7 +47,7 @@ pub(crate) struct Command {
     /// How many words a request has, the name included; negative: at least so many.
     pub(crate) words: i8,
     pub(crate) group: Group,
-    pub(crate) kind: Kind,
+    pub(crate) kind: CommandKind,
 }
 
 impl Command {
@@ -81,7 +81,7 @@ pub(crate) fn refusal(words: &[&[u8]]) -> Option<String> {
 
 macro_rules! commands {
     ($($group:ident $kind:ident: $($name:literal $words:literal),+;)+) => {
-        &[$($(Command { name: $name, words: $words, group: Group::$group, kind: Kind::$kind }),+),+]
+        &[$($(Command { name: $name, words: $words, group: Group::$group, kind: CommandKind::$kind }),+),+]
     };
 }
 

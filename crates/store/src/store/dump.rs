@@ -9,7 +9,7 @@
 use super::numbers::{integer, is};
 use super::reply::Reply;
 use super::{Answer, NO_TIME, SYNTAX, Store};
-use crate::resp::{Parsed, parse};
+use crate::encoding::{Parsed, parse};
 use heardof_core::value::digest_bytes;
 
 const VERSION: u8 = 1;

@@ -14,7 +14,7 @@
 
 use super::reply::Reply;
 use super::{Answer, Bytes, NO_TIME, SYNTAX, integer};
-use crate::resp::put_request;
+use crate::encoding::put_request;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// All locks, and who may have some.

@@ -6,7 +6,7 @@
 //!
 //! `command` is a number that no other command has, `length` that of the whole. What a replica that has died leaves unfinished is forgotten.
 
-use crate::resp::put_request;
+use crate::encoding::put_request;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Answers, as either version of the protocol has them.
 
 use super::numbers::put_score;
-use crate::resp::{WAIT, put_bulk};
+use crate::encoding::{WAIT, put_bulk};
 use std::io::Write;
 
 /// What a client is told, and what its request depends on besides the state.

@@ -8,7 +8,7 @@
 use super::numbers::put_score;
 use super::reply::Reply;
 use super::{Bytes, Held, MARKED, Store, Version};
-use crate::resp::{Parsed, parse, put_request};
+use crate::encoding::{Parsed, parse, put_request};
 use heardof_core::value::digest_bytes;
 use heardof_log::{SnapshotReader, TakePiece};
 use std::any::Any;

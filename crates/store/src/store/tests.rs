@@ -16,7 +16,7 @@ fn said(store: &mut Store, request: &str) -> String {
         return String::new();
     }
     let (mut answer, mut command) = (vec![], vec![]);
-    crate::resp::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+    crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
     let before = store.is_read(&command).then(|| store.clone());
     if before.is_none() {
         command.insert(0, NEW);
@@ -209,7 +209,7 @@ fn a_dump_makes_another_key_the_same() {
     let mut store = Store::default();
     let mut says = |words: &[&[u8]]| {
         let (mut command, mut answer) = (vec![NEW], vec![]);
-        crate::resp::put_request(&mut command, words);
+        crate::encoding::put_request(&mut command, words);
         store.apply(&command, &mut answer);
         answer
     };
@@ -251,7 +251,7 @@ fn version_3_tells_maps_and_sets_from_lists() {
         ("LPOP none 2", "_"),
     ] {
         let (mut answer, mut command) = (vec![], vec![THREE]);
-        crate::resp::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+        crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
         store.apply(&command, &mut answer);
         assert_eq!(String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(), expected, "{request}");
     }
@@ -286,7 +286,7 @@ fn old_logs_mean_what_they_meant() {
         ("DBSIZE", ":3"),
     ] {
         let (mut answer, mut command) = (vec![], vec![]);
-        crate::resp::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
+        crate::encoding::put_request(&mut command, &request.split(' ').map(str::as_bytes).collect::<Vec<_>>());
         store.apply(&command, &mut answer);
         assert_eq!(String::from_utf8_lossy(&answer).replace("\r\n", " ").trim_end(), expected, "{request}");
     }
@@ -301,7 +301,7 @@ fn a_scan_meets_every_key() {
     let (mut cursor, mut met, mut steps) = (b"0".to_vec(), BTreeSet::new(), 0);
     while steps == 0 || cursor != b"0" {
         let (mut answer, mut command) = (vec![], vec![]);
-        crate::resp::put_request(&mut command, &[b"SCAN", &cursor]);
+        crate::encoding::put_request(&mut command, &[b"SCAN", &cursor]);
         store.apply(&command, &mut answer);
         let said: Vec<&[u8]> = answer.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line)).collect();
         cursor = said[2].to_vec();

@@ -4,7 +4,7 @@
 //! holds the same as before; and clients that have gone leave nothing behind but a number.
 
 use super::numbers::integer;
-use crate::resp::put_request;
+use crate::encoding::put_request;
 use heardof_core::value::digest_bytes;
 use imbl::OrdMap;
 

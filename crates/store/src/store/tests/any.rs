@@ -140,7 +140,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
         }
         let name = String::from_utf8_lossy(words[0]).into_owned();
         let (mut request, mut answers) = ([&[SEED][..], &(step + 1).to_le_bytes(), &[NEW]].concat(), [vec![], vec![]]);
-        crate::resp::put_request(&mut request, &words);
+        crate::encoding::put_request(&mut request, &words);
         store.apply(&request, &mut answers[0]);
         other.apply(&request, &mut answers[1]);
         let said = String::from_utf8_lossy(&request[10..]).replace("\r\n", " ");

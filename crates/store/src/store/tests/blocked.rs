@@ -1,7 +1,7 @@
 //! Commands that wait: the log has attempts, and what appears is told.
 
 use super::*;
-use crate::resp::WAIT;
+use crate::encoding::WAIT;
 
 #[test]
 fn nothing_to_take_is_no_answer() {

@@ -46,7 +46,7 @@ fn the_last_time_there_is_comes_back() {
 fn a_snapshot_with_times_beyond_63_bits_is_read() {
     let (mut store, mut snapshot) = (Store::default(), vec![]);
     for words in [["SET", "k", "v"], ["PEXPIREAT", "k", "9223373794592531614"], ["LEASED", "me", "9223373794592531614"]] {
-        crate::resp::put_request(&mut snapshot, &words.map(str::as_bytes));
+        crate::encoding::put_request(&mut snapshot, &words.map(str::as_bytes));
     }
     assert!(store.restore(&snapshot));
     assert_eq!(said(&mut store, "PEXPIRETIME k"), format!(":{LAST}"));

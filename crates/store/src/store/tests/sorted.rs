@@ -83,7 +83,7 @@ fn chance_comes_with_the_command() {
     says(&mut store, &[("SADD s a b c d e f g h", ":8"), ("HSET h a 1 b 2", ":2"), ("ZADD z 1 a 2 b", ":2")]);
     let seeded = |store: &mut Store, seed: u64, words: &[&[u8]]| {
         let (mut command, mut answer) = ([&[SEED][..], &seed.to_le_bytes()].concat(), vec![]);
-        crate::resp::put_request(&mut command, words);
+        crate::encoding::put_request(&mut command, words);
         store.apply(&command, &mut answer);
         answer
     };

@@ -5,7 +5,7 @@ use crate::store::parts::part;
 
 fn watch(store: &mut Store, keys: &[&[u8]]) -> Vec<u8> {
     let (mut command, mut answer) = (vec![WATCH_KEYS], vec![]);
-    crate::resp::put_request(&mut command, keys);
+    crate::encoding::put_request(&mut command, keys);
     store.apply(&command, &mut answer);
     answer
 }
@@ -14,8 +14,8 @@ fn watch(store: &mut Store, keys: &[&[u8]]) -> Vec<u8> {
 fn is_done(store: &mut Store, watched: &[u8], keys: &[&[u8]]) -> bool {
     let (mut command, mut answer) = (vec![TOGETHER, UNTOUCHED], vec![]);
     command.extend_from_slice(&watched[1..]);
-    crate::resp::put_request(&mut command, keys);
-    crate::resp::put_request(&mut command, &[b"PING"]);
+    crate::encoding::put_request(&mut command, keys);
+    crate::encoding::put_request(&mut command, &[b"PING"]);
     store.apply(&command, &mut answer);
     assert!(answer == b"*1\r\n+PONG\r\n" || answer == b"*-1\r\n");
     answer != b"*-1\r\n"
@@ -63,7 +63,7 @@ fn whatever_happens_to_a_watched_key_is_noticed() {
 #[test]
 fn a_command_in_parts_is_done_when_all_have_come() {
     let mut command = vec![];
-    crate::resp::put_request(&mut command, &[b"SET", b"k", &[b'x'; 1000]]);
+    crate::encoding::put_request(&mut command, &[b"SET", b"k", &[b'x'; 1000]]);
     let parts = |number: u64| {
         let (mut from, mut parts) = (0, vec![]);
         while from < command.len() {

@@ -1,8 +1,8 @@
 //! `prove --html`: one page of all conditions with their formulas, verdicts and proofs in words. It needs nothing but itself.
 
-use crate::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
+use super::Judged;
+use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
 use crate::page::{document, escaped};
-use crate::prove::Judged;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::explain::Explanation;
 use heardof_prove::prove::{Method, Verdict};
@@ -10,7 +10,7 @@ use std::fmt::Write;
 
 /// The page as far as it is written.
 #[derive(Default)]
-pub struct Page {
+pub struct ProofPage {
     sections: String,
 }
 
@@ -18,7 +18,7 @@ const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{
 details{border-bottom:1px solid var(--faint);padding:0 .5em}details>:not(summary){margin-left:1.5em}\
 .proved{color:var(--good)}.refuted,.vacuous{color:var(--bad)}.unknown{color:var(--d1)}.why{color:var(--dim)}li{margin:.4em 0}";
 
-impl Page {
+impl ProofPage {
     /// Adds an algorithm. `explanations` go with the proofs.
     pub fn algorithm(&mut self, name: &str, problem: &Problem, judged: &[Judged<'_>], explanations: &[Vec<Explanation>], seconds: f64) {
         let proved = judged.iter().filter(|j| j.is_proved()).count();
@@ -127,7 +127,7 @@ mod tests {
         };
         let judged: Vec<Judged<'_>> = proofs.iter().zip(words).map(judged).collect();
         let explanation = Explanation { condition: "property/one".into(), names: vec!["p1: some process".into()], steps: vec![step] };
-        let mut page = Page::default();
+        let mut page = ProofPage::default();
         page.algorithm("mine", &problem, &judged, &[vec![explanation.clone()], vec![], vec![], vec![explanation]], 2.0);
         let text = page.text();
         for part in [

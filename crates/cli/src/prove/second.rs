@@ -5,8 +5,8 @@
 //! counting lemma, and that the ground formulas have no model. Where z3 had used its own quantifiers there is nothing to check; such a
 //! condition cvc5 has to prove by itself. Reasons: docs/reasons/prover.md.
 
+use super::{means, word};
 use crate::Failure;
-use crate::prove::{means, word};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
@@ -94,7 +94,7 @@ fn by_itself(problem: &Problem, condition: &Condition, settings: &Settings) -> R
 }
 
 #[cfg(test)]
-#[path = "../../prove/tests/support/not_tested.rs"]
+#[path = "../../../prove/tests/support/not_tested.rs"]
 mod not_tested;
 
 #[cfg(test)]

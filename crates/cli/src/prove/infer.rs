@@ -1,8 +1,8 @@
 //! `prove --infer`: invariants from the text, and the safety properties from these invariants.
 
+use super::{entries, means, solver, word};
 use crate::args;
 use crate::check::threads;
-use crate::prove::{entries, means, solver, word};
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner, table};
 use crate::{Failure, Verdict};

@@ -1,0 +1,78 @@
+//! What a process may hear where messages are forged.
+
+use super::{Situation, Stepper, subsets};
+use crate::fault::Heard;
+use heardof_core::Datum;
+
+impl Stepper<'_> {
+    /// The processes that may be heard: those that have not halted, and those that follow no text.
+    pub fn speaking(&self, s: &Situation) -> u64 {
+        s.active | self.set.fault.byzantine
+    }
+
+    /// The sets SHO(p) that go with a set HO(p): everything as it was sent first.
+    pub fn safes(&self, mask: u64) -> Vec<u64> {
+        let fault = self.set.fault;
+        let followers = mask & !fault.byzantine;
+        if fault.alter == 0 {
+            return vec![followers];
+        }
+        let mut altered: Vec<u64> = subsets(followers).filter(|set| set.count_ones() as usize <= fault.alter).collect();
+        altered.sort_by_key(|set| (set.count_ones(), *set));
+        altered.into_iter().map(|set| followers & !set).collect()
+    }
+
+    /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox, or, where messages are forged, one for
+    /// each way to do so. None where something is forged and nothing differs from what was sent.
+    pub fn mailboxes(&mut self, p: usize, s: &Situation, mask: u64, safe: u64) -> Vec<Vec<Heard>> {
+        let incoming = s.incoming[p].clone();
+        let mut all: Vec<Vec<Heard>> = vec![Vec::with_capacity(self.set.n)];
+        for q in (0..self.set.n).filter(|q| mask >> q & 1 == 1) {
+            if safe >> q & 1 == 1 {
+                all.iter_mut().filter(|_| incoming[q] > 0).for_each(|mailbox| mailbox.push((q, incoming[q])));
+                continue;
+            }
+            let forged = self.forged(s, &incoming, incoming[q]);
+            let with = |mailbox: &Vec<Heard>, m: &u32| mailbox.iter().copied().chain([(q, *m)]).collect();
+            all = all.iter().flat_map(|mailbox| forged.iter().map(move |m| with(mailbox, m))).collect();
+        }
+        all
+    }
+
+    /// The numbers of the messages that may be heard instead of `sent`.
+    fn forged(&mut self, s: &Situation, incoming: &[u32], sent: u32) -> Vec<u32> {
+        let k = s.round % self.rounds;
+        if self.forgeries.is_empty() {
+            let messages = &mut self.messages;
+            let number = |values: &Vec<Datum>| values.iter().map(|m| messages.number(m.clone()) + 1).collect();
+            self.forgeries = self.set.fault.forgeries.iter().map(number).collect();
+        }
+        let mut all = self.forgeries[k].clone();
+        for m in incoming {
+            if *m > 0 && !all.contains(m) {
+                all.push(*m);
+            }
+        }
+        all.retain(|m| *m != sent);
+        all
+    }
+
+    /// How many pairs of HO(p) and SHO(p) there are for a process in a situation, if nothing restricts them.
+    pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation) -> u128 {
+        let fault = self.set.fault;
+        let incoming = s.incoming[p].clone();
+        // For each number of altered messages.
+        let mut pairs = vec![0u128; fault.alter + 1];
+        pairs[0] = 1;
+        let speaking = self.speaking(s);
+        for q in (0..self.set.n).filter(|q| speaking >> q & 1 == 1) {
+            let forgeable = !fault.is_benign() && !self.forged(s, &incoming, incoming[q]).is_empty();
+            let byzantine = fault.byzantine >> q & 1 == 1;
+            for k in (0..pairs.len()).rev() {
+                let altered = if k > 0 && forgeable && !byzantine { pairs[k - 1] } else { 0 };
+                pairs[k] = pairs[k] * if byzantine && !forgeable { 1 } else { 2 } + altered;
+            }
+        }
+        pairs.iter().sum()
+    }
+}
