@@ -50,7 +50,7 @@ pub struct Explored {
 const LARGE: u64 = 1 << 32;
 
 /// Whether a text has numbers with which counts may pass 2^64.
-fn is_large(algorithm: &Algorithm) -> bool {
+pub fn is_large(algorithm: &Algorithm) -> bool {
     let large = |e: &Expr| matches!(e.node, Node::Nat(k) if k >= LARGE);
     algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&large)))
 }

@@ -1,5 +1,6 @@
 //! The prover against the node: what is proved holds in simulated runs, and of the outputs that applications get.
 
+use super::explored::is_large;
 use super::{Fault, Findings};
 use crate::panics::guarded;
 use heardof_core::ir::{Algorithm, Boundary, Kind, Speaks};
@@ -27,7 +28,8 @@ pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findin
             spec.kind = Kind::Property;
         }
     }
-    if algorithm.all_functions().any(|function| function.body.is_err()) {
+    // Proofs do not cover counts of 2^64 and more, and a run does not say why a claim has failed.
+    if is_large(&algorithm) || algorithm.all_functions().any(|function| function.body.is_err()) {
         return;
     }
     // `explored` has reported a text without a program.
