@@ -120,13 +120,13 @@ fn of_state(shape: &Shape, dice: &mut Dice) -> String {
         Scope { atoms, ..Scope::default() }
     };
     match dice.below(13) {
-        // A number that is the phase's, and the phase that it makes.
+        // A number that is the phase's, and the phase that it makes. Beside `||` a part that is constant would simplify that away.
         12 => {
             let mut scope = about("i", dice);
             scope.atoms.extend([(Type::Count, "*k".into()), (Type::Count, "s.phase().number()".into())]);
             let (one, other) = (value(dice, &scope, Type::Bool, 1), value(dice, &scope, Type::Bool, 1));
             format!(
-                "s.forall(|i| s.exists_value(|k: &usize| *k == s.phase().number() && (Phase::new(*k) == s.phase() || {one})) || {other})"
+                "s.forall(|i| s.exists_value(|k: &usize| *k == s.phase().number() && (Phase::new(*k) == s.phase()) == ({one})) == ({other}))"
             )
         }
         0..=4 => {
