@@ -27,6 +27,8 @@ chapters! {
     Tls = "../../../docs/book/src/tls.md";
     Bench = "../../../docs/book/src/bench.md";
     Replicate = "../../../docs/book/src/replicate.md";
+    Addresses = "../../../docs/book/src/addresses.md";
+    Recovery = "../../../docs/book/src/recovery.md";
     Embed = "../../../docs/book/src/embed.md";
     Errors = "../../../docs/book/src/errors.md";
     Catalogue = "../../../docs/book/src/catalogue.md";
