@@ -56,7 +56,7 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
     // What a function is given is no value.
     ("if p.heard.is_empty() {", "if Set::new().contains(_ctx) {", "Set", "the `Context` that a function is given can be asked"),
     ("if p.heard.is_empty() {", "if Some(_ctx).is_none() {", "Some", "that a function is given can be asked"),
-    ("if enough(mailbox.len(), ctx.parameters())", "if mailbox.max_by_key(|_| ctx).is_some()", "mailbox", "the `Context` that a function is given has no order"),
+    ("if enough(mailbox.len(), ctx.parameters())", "if mailbox.max_by_key(|_| ctx).is_some()", "max_by_key", "the `Context` that a function is given has no order"),
     // Names.
     ("use heardof::prelude::*;", "", "Thresholds", "the names of the language are not in scope"),
     ("use heardof::prelude::*;", "use heardof::prelud::*;", "prelud", "not there to be imported"),

@@ -88,7 +88,7 @@ fn run() -> Result<bool, String> {
         proofs.len(),
         counted - rejected
     );
-    println!("{still} more are proofs of the same condition by another step, which cvc5 confirms");
+    println!("{still} more are proofs of the same condition by another step, which a second check confirms");
     Ok(wrong)
 }
 
