@@ -53,12 +53,14 @@ pub(crate) struct RoundClock {
     /// How often was asked in this round.
     asked: u8,
     too_short: bool,
+    /// The clock has ended a round of this phase before enough processes were heard.
+    cut_short: bool,
 }
 
 impl RoundClock {
     /// A clock whose rounds take `timeout` at first.
     pub(crate) fn new(timeout: u64) -> Self {
-        RoundClock { timeout, deadline: 0, ask_at: 0, follow_at: NEVER, hurried: 0, asked: 0, too_short: false }
+        RoundClock { timeout, deadline: 0, ask_at: 0, follow_at: NEVER, hurried: 0, asked: 0, too_short: false, cut_short: false }
     }
 
     /// A round is entered at `now`; the one before was left at its deadline or not. It lasts `patience` times the configured time-out at
@@ -92,6 +94,16 @@ impl RoundClock {
         if self.follow_at == NEVER {
             self.follow_at = now.saturating_add(timing.grace);
         }
+    }
+
+    /// The round ends at its deadline, or to catch up.
+    pub(crate) fn cut_short(&mut self) {
+        self.cut_short = true;
+    }
+
+    /// Whether a round was cut short since the last call.
+    pub(crate) fn take_cut_short(&mut self) -> bool {
+        std::mem::take(&mut self.cut_short)
     }
 
     pub(crate) fn expired(&self, now: u64) -> bool {

@@ -31,39 +31,39 @@ impl Index {
 
     #[inline]
     pub(crate) fn get(&self, id: u64) -> Option<u32> {
-        let (at, slot) = self.table[self.cell(id)];
-        if (at == id || planted(Bug::NumbersMeet)) && slot != NONE {
-            return Some(slot);
+        let (at, place) = self.table[self.cell(id)];
+        if (at == id || planted(Bug::NumbersMeet)) && place != NONE {
+            return Some(place);
         }
         if self.met.is_empty() { None } else { self.met.get(&id).copied() }
     }
 
     /// `id`, which is there, has another place now.
     #[inline]
-    pub(crate) fn change(&mut self, id: u64, slot: u32) {
+    pub(crate) fn change(&mut self, id: u64, place: u32) {
         let cell = self.cell(id);
         if self.table[cell].0 == id && self.table[cell].1 != NONE {
-            self.table[cell].1 = slot;
+            self.table[cell].1 = place;
         } else {
-            self.met.insert(id, slot);
+            self.met.insert(id, place);
         }
     }
 
     /// `id` must not be there.
-    pub(crate) fn insert(&mut self, id: u64, slot: u32) {
+    pub(crate) fn insert(&mut self, id: u64, place: u32) {
         self.len += 1;
         if 2 * self.len > self.table.len() {
             self.grow();
         }
-        self.put(id, slot);
+        self.put(id, place);
     }
 
-    fn put(&mut self, id: u64, slot: u32) {
+    fn put(&mut self, id: u64, place: u32) {
         let cell = self.cell(id);
         if self.table[cell].1 == NONE {
-            self.table[cell] = (id, slot);
+            self.table[cell] = (id, place);
         } else {
-            self.met.insert(id, slot);
+            self.met.insert(id, place);
         }
     }
 
@@ -71,7 +71,7 @@ impl Index {
         let size = 2 * self.table.len();
         let old = std::mem::replace(&mut self.table, vec![(0, NONE); size]);
         let met = std::mem::take(&mut self.met);
-        old.into_iter().filter(|(_, slot)| *slot != NONE).chain(met).for_each(|(id, slot)| self.put(id, slot));
+        old.into_iter().filter(|(_, place)| *place != NONE).chain(met).for_each(|(id, place)| self.put(id, place));
     }
 
     pub(crate) fn remove(&mut self, id: u64) {

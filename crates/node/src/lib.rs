@@ -35,6 +35,7 @@ mod archive;
 mod clock;
 mod config;
 mod counters;
+mod decision;
 mod early;
 mod gather;
 mod hosted;

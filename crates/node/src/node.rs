@@ -1,14 +1,15 @@
 //! The node of one process: frames in, frames out, many instances.
 
-mod again;
+mod recover;
 
 use crate::InstanceId;
 use crate::app::{App, Join};
-use crate::archive::{Archive, Left};
+use crate::archive::Archive;
+use crate::decision::Decision;
 use crate::gather::Gathering;
 use crate::index::Index;
 use crate::instance::calls::{self, Pools};
-use crate::instance::{Birth, Instance, Status, Turn};
+use crate::instance::{Initial, Instance, Status, Turn};
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::output::{Alarm, Output};
 use crate::planted::{Bug, planted};
@@ -58,17 +59,17 @@ pub struct Node<P: Process> {
     wheel: Wheel,
     fired: Vec<u32>,
     /// Instances that are over and still need their places, the oldest first: those that say farewell, and stopped ones.
-    over: VecDeque<u32>,
+    finished: VecDeque<u32>,
     /// The others.
     archive: Archive<P>,
-    /// How many are not.
+    /// How many instances have not finished.
     live: usize,
     /// Instances that wait for peers.
     waiting: Vec<u32>,
-    /// Whose code runs.
+    /// The place of the instance whose code runs, as the index has it.
     current: u32,
     /// What the algorithm said when it panicked before there was an instance.
-    stillborn: Option<String>,
+    init_panic: Option<String>,
     header: Header,
     opening: Opening,
     gathering: Gathering,
@@ -106,12 +107,12 @@ impl<P: Process> Node<P> {
             pools: Default::default(),
             wheel: Wheel::new(config.timing.round_timeout),
             fired: vec![],
-            over: VecDeque::new(),
+            finished: VecDeque::new(),
             archive: Archive::new(),
             live: 0,
             waiting: vec![],
             current: 0,
-            stillborn: None,
+            init_panic: None,
             header,
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
@@ -140,18 +141,18 @@ impl<P: Process> Node<P> {
     ) -> Result<(), ProposeError> {
         self.begin_instance(now, instance, app, |shared| {
             shared.counters.started += 1;
-            (Birth::of(instance, shared, parameters, input), Start::First)
+            (Initial::of(instance, shared, parameters, input), Start::First)
         })
     }
 
-    /// Starts the instance that `birth` makes.
+    /// Starts the instance that `initial` makes.
     #[inline]
     fn begin_instance(
         &mut self,
         now: u64,
         instance: InstanceId,
         app: &mut dyn App<P>,
-        birth: impl FnOnce(&mut Shared) -> (Birth<P>, Start),
+        initial: impl FnOnce(&mut Shared) -> (Initial<P>, Start),
     ) -> Result<(), ProposeError> {
         self.begin(now);
         if self.index.get(instance).is_some() {
@@ -160,20 +161,20 @@ impl<P: Process> Node<P> {
         if self.live >= self.shared.config.max_instances {
             return Err(ProposeError::TooMany { limit: self.shared.config.max_instances });
         }
-        let mut todo = Some(birth);
+        let mut todo = Some(initial);
         self.guarded(now, app, |node, app| {
-            let Some(birth) = todo.take() else { return false };
-            let (birth, start) = birth(&mut node.shared);
-            let slot = node.place(instance, birth);
+            let Some(initial) = todo.take() else { return false };
+            let (initial, start) = initial(&mut node.shared);
+            let place = node.place(instance, initial);
             match start {
                 Start::First => {}
-                Start::Behind(round) => node.instances.get_mut(slot).follow(round),
-                Start::In(round) => node.instances.get_mut(slot).skip_to(round),
+                Start::Behind(round) => node.instances.get_mut(place).follow(round),
+                Start::In(round) => node.instances.get_mut(place).skip_to(round),
             }
-            node.start(now, slot, app);
+            node.start(now, place, app);
             false
         });
-        match self.stillborn.take() {
+        match self.init_panic.take() {
             Some(what) => Err(ProposeError::Panic { what }),
             None => Ok(()),
         }
@@ -242,13 +243,13 @@ impl<P: Process> Node<P> {
             self.wheel.fire(now, &mut fired);
             let mut next = 0;
             self.guarded(now, app, |node, app| {
-                let Some(slot) = fired.get(next) else { return false };
+                let Some(place) = fired.get(next) else { return false };
                 next += 1;
-                if planted(Bug::TimerReused) && node.instances.get(*slot).due(now) > now {
+                if planted(Bug::TimerReused) && node.instances.get(*place).due(now) > now {
                     return true;
                 }
                 // It may be early: the timer of a place is not set back. Then nothing happens, and it is set again.
-                node.event(now, *slot, app, |instance, turn| instance.timer(turn));
+                node.event(now, *place, app, |instance, turn| instance.timer(turn));
                 !planted(Bug::OneTimer)
             });
             fired.clear();
@@ -259,7 +260,7 @@ impl<P: Process> Node<P> {
     /// The application asks an instance for something; it is offered to the algorithm in a round to come. False: too much waits
     /// already, or the instance does not run.
     pub fn handle_request(&mut self, instance: InstanceId, request: P::Request) -> bool {
-        let found = self.place_of(instance).map(|slot| self.instances.get_mut(slot));
+        let found = self.place_of(instance).map(|place| self.instances.get_mut(place));
         found.filter(|instance| instance.status() == Status::Running).is_some_and(|instance| instance.request(request))
     }
 
@@ -268,8 +269,8 @@ impl<P: Process> Node<P> {
         self.begin(now);
         let (mut todo, mut waited) = (self.place_of(instance), false);
         self.guarded(now, app, |node, app| {
-            let Some(slot) = todo.take() else { return false };
-            node.event(now, slot, app, |instance, turn| waited = instance.durable(turn, round));
+            let Some(place) = todo.take() else { return false };
+            node.event(now, place, app, |instance, turn| waited = instance.durable(turn, round));
             true
         });
         waited
@@ -279,19 +280,19 @@ impl<P: Process> Node<P> {
     /// others, and may never hear of a decision that everybody else has forgotten.
     pub fn handle_abandon(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) {
         self.begin(now);
-        let Some(slot) = self.place_of(instance).filter(|slot| !self.instances.get(*slot).has_decided()) else { return };
-        self.waiting.retain(|waits| *waits != slot);
-        self.event(now, slot, app, |instance, turn| instance.abandon(turn));
+        let Some(place) = self.place_of(instance).filter(|place| self.instances.get(*place).is_undecided()) else { return };
+        self.waiting.retain(|waits| *waits != place);
+        self.event(now, place, app, |instance, turn| instance.abandon(turn));
         // Nor does anybody else: it can say nothing.
-        if self.over.pop_back_if(|last| *last == slot).is_some() {
-            self.forget(slot);
+        if self.finished.pop_back_if(|last| *last == place).is_some() {
+            self.forget(place);
         }
     }
 
     /// What the node has to tell, and the instance it speaks of. To be taken until `None` after every `handle_*`, or after a batch of
     /// them.
     pub fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        self.shared.tells.pop_front()
+        self.shared.outputs.pop_front()
     }
 
     /// Writes the next frame to send into `frame`, whatever was in it, and says to whom.
@@ -299,7 +300,7 @@ impl<P: Process> Node<P> {
     /// # Panics
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
     pub fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        assert!(self.shared.tells.is_empty(), "persist before send: every output is taken before a frame is");
+        assert!(self.shared.outputs.is_empty(), "persist before send: every output is taken before a frame is");
         let Some(to) = self.shared.send_queues.next_frame(frame) else {
             if self.shared.send_queues.lingers() && self.linger_until == u64::MAX {
                 self.linger_until = self.now + self.shared.config.linger;
@@ -338,38 +339,38 @@ impl<P: Process> Node<P> {
         }
         if self.gathering.ends(now, others_have_started, self.shared.config.timing.gather == 0) {
             let mut waiting = std::mem::take(&mut self.waiting).into_iter();
-            self.guarded(now, app, |node, app| waiting.next().is_some_and(|slot| node.start(now, slot, app)));
+            self.guarded(now, app, |node, app| waiting.next().is_some_and(|place| node.start(now, place, app)));
         }
     }
 
     /// Makes an instance.
     #[inline]
     fn create(&mut self, id: InstanceId, parameters: P::Parameters, input: P::Input) -> u32 {
-        let birth = Birth::of(id, &mut self.shared, parameters, input);
+        let initial = Initial::of(id, &mut self.shared, parameters, input);
         self.shared.counters.started += 1;
-        self.place(id, birth)
+        self.place(id, initial)
     }
 
     #[inline]
-    fn place(&mut self, id: InstanceId, birth: Birth<P>) -> u32 {
-        let slot = match self.instances.reuse() {
-            Some((slot, instance)) => {
-                instance.renew(id, &self.shared, birth);
-                slot
+    fn place(&mut self, id: InstanceId, initial: Initial<P>) -> u32 {
+        let place = match self.instances.reuse() {
+            Some((place, instance)) => {
+                instance.renew(id, &self.shared, initial);
+                place
             }
-            None => self.instances.insert(Instance::new(id, &self.shared, birth)),
+            None => self.instances.insert(Instance::new(id, &self.shared, initial)),
         };
-        self.index.insert(id, slot);
+        self.index.insert(id, place);
         self.live += 1;
-        slot
+        place
     }
 
     /// It enters its first round, now or when the node has gathered peers.
-    fn start(&mut self, now: u64, slot: u32, app: &mut dyn App<P>) -> bool {
+    fn start(&mut self, now: u64, place: u32, app: &mut dyn App<P>) -> bool {
         if self.gathering.lasts() {
-            self.waiting.push(slot);
+            self.waiting.push(place);
         } else {
-            self.event(now, slot, app, |instance, turn| instance.start(turn));
+            self.event(now, place, app, |instance, turn| instance.start(turn));
         }
         true
     }
@@ -377,20 +378,25 @@ impl<P: Process> Node<P> {
     /// A section of `instance`, which may be one of many that it speaks of.
     #[inline(always)]
     fn section(&mut self, now: u64, from: Pid, instance: InstanceId, section: &Section<'_>, app: &mut dyn App<P>) {
-        let slot = match self.index.get(instance) {
-            Some(slot) if slot & ARCHIVED == 0 => slot,
-            Some(slot) => return self.archive.get(slot ^ ARCHIVED).section(&mut self.shared, from, section),
+        let place = match self.index.get(instance) {
+            Some(place) if place & ARCHIVED == 0 => place,
+            Some(place) => {
+                self.current = place;
+                self.archive.get(place ^ ARCHIVED).answer(&mut self.shared, from, section);
+                return;
+            }
             None if section.kind == Kind::Here => return,
             None => match self.join(now, instance, app) {
-                Some(slot) => slot,
+                Some(place) => place,
                 None => return,
             },
         };
-        let instance = self.instances.get_mut(slot);
-        self.current = slot;
+        let instance = self.instances.get_mut(place);
+        let was_live = instance.is_live();
+        self.current = place;
         let happened = instance.section(&mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app }, from, section);
-        if happened && is_over(instance, now, slot, &mut self.wheel) {
-            self.bury(slot);
+        if happened && !set_timer(instance, now, place, &mut self.wheel) && was_live {
+            self.finish(place);
         }
     }
 
@@ -415,57 +421,57 @@ impl<P: Process> Node<P> {
         // Guarded apart from the event, so that the alarm names the instance.
         self.guarded(now, app, |node, app| {
             let Some((parameters, input)) = made.take() else { return false };
-            let slot = node.create(instance, parameters, input);
-            node.start(now, slot, app)
+            let place = node.create(instance, parameters, input);
+            node.start(now, place, app)
         });
-        if let Some(what) = self.stillborn.take() {
-            self.shared.tell(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
+        if let Some(what) = self.init_panic.take() {
+            self.shared.emit(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
         }
         self.place_of(instance)
     }
 
-    /// Something happens to the instance at `slot`, or was, and nothing more can. Afterwards its timer is set, or it is among the finished.
+    /// Something happens to the instance at `place`, or was, and nothing more can. Afterwards its timer is set, or it is among the finished.
     #[inline(always)]
-    fn event(&mut self, now: u64, slot: u32, app: &mut dyn App<P>, happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>)) {
-        let instance = self.instances.get_mut(slot);
-        self.current = slot;
+    fn event(&mut self, now: u64, place: u32, app: &mut dyn App<P>, happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>)) {
+        let instance = self.instances.get_mut(place);
+        let was_live = instance.is_live();
+        self.current = place;
         happens(instance, &mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app });
-        if is_over(instance, now, slot, &mut self.wheel) {
-            self.bury(slot);
+        if !set_timer(instance, now, place, &mut self.wheel) && was_live {
+            self.finish(place);
         }
     }
 
-    /// An instance is over: it is remembered for a while.
-    fn bury(&mut self, slot: u32) {
-        let instance = self.instances.get_mut(slot);
-        instance.buried = true;
+    /// An instance is finished: it is remembered for a while.
+    fn finish(&mut self, place: u32) {
+        let instance = self.instances.get_mut(place);
         self.live -= 1;
         self.shared.pace.learn(&self.shared.config.timing, instance.timeout());
         let (limit, id) = (self.shared.config.max_finished, instance.id());
         if limit > 0
-            && let Some((round, outputs)) = instance.leaves(&self.shared)
+            && let Some((round, outputs)) = instance.for_archive(&self.shared)
         {
-            let (place, forgotten) = self.archive.put(limit, id, round, outputs);
-            self.index.change(id, ARCHIVED | place);
+            let (archived, forgotten) = self.archive.put(limit, id, round, outputs);
+            self.index.change(id, ARCHIVED | archived);
             instance.free(&mut self.shared, &mut self.pools);
-            self.instances.give_back(slot);
+            self.instances.give_back(place);
             forgotten.into_iter().for_each(|id| self.index.remove(id));
             return;
         }
-        self.over.push_back(slot);
-        while self.over.len() > limit
-            && let Some(first) = self.over.pop_front()
+        self.finished.push_back(place);
+        while self.finished.len() > limit
+            && let Some(first) = self.finished.pop_front()
         {
             self.forget(first);
         }
     }
 
     /// Forgets an instance that is over.
-    fn forget(&mut self, slot: u32) {
-        let instance = self.instances.get_mut(slot);
+    fn forget(&mut self, place: u32) {
+        let instance = self.instances.get_mut(place);
         self.index.remove(instance.id());
         instance.free(&mut self.shared, &mut self.pools);
-        self.instances.give_back(slot);
+        self.instances.give_back(place);
     }
 
     /// Takes steps until there is none left. A panic of the algorithm stops the instance it belongs to, and the next step follows;
@@ -483,37 +489,47 @@ impl<P: Process> Node<P> {
         let (what, doing) = (calls::message(&*panic), std::mem::replace(&mut self.shared.doing, Doing::Node));
         if doing == Doing::Init {
             self.shared.counters.panics += 1;
-            self.stillborn = Some(what);
+            self.init_panic = Some(what);
             return;
         }
-        self.event(now, self.current, app, |instance, turn| instance.panicked(turn, function, what));
+        if self.current & ARCHIVED != 0 {
+            let Decision { id, round, .. } = self.archive.get(self.current ^ ARCHIVED);
+            self.shared.counters.panics += 1;
+            return self.shared.emit(id, Output::Alarm(Alarm::Panic { round, function, what }));
+        }
+        let turn = &mut Turn { now, shared: &mut self.shared, pools: &mut self.pools, app };
+        self.instances.get_mut(self.current).panicked(turn, function, what);
+        // The state of the instance does not show whether it finished earlier, or in the event that the panic has interrupted.
+        if !self.finished.contains(&self.current) {
+            self.finish(self.current);
+        }
     }
 
     /// The place of an instance that has one.
     #[inline]
     fn place_of(&self, instance: InstanceId) -> Option<u32> {
-        self.index.get(instance).filter(|slot| slot & ARCHIVED == 0)
+        self.index.get(instance).filter(|place| place & ARCHIVED == 0)
     }
 
     fn find(&self, instance: InstanceId) -> Option<&Instance<P>> {
-        self.place_of(instance).map(|slot| self.instances.get(slot))
+        self.place_of(instance).map(|place| self.instances.get(place))
     }
 
-    fn left(&self, instance: InstanceId) -> Option<&Left<P>> {
-        self.index.get(instance).filter(|slot| slot & ARCHIVED != 0).map(|slot| self.archive.get(slot ^ ARCHIVED))
+    fn archived(&self, instance: InstanceId) -> Option<Decision<'_, P>> {
+        self.index.get(instance).filter(|place| place & ARCHIVED != 0).map(|place| self.archive.get(place ^ ARCHIVED))
     }
 
     /// What an instance is doing; `None`: it is not known here, or forgotten.
     pub fn status(&self, instance: InstanceId) -> Option<Status> {
-        self.find(instance).map(Instance::status).or(self.left(instance).map(|_| Status::Retired))
+        self.find(instance).map(Instance::status).or(self.archived(instance).map(|_| Status::Retired))
     }
     /// The round an instance is in, or was when it ended.
     pub fn round(&self, instance: InstanceId) -> Option<u64> {
-        self.find(instance).map(Instance::round).or(self.left(instance).map(|left| left.round))
+        self.find(instance).map(Instance::round).or(self.archived(instance).map(|decision| decision.round))
     }
     /// The local state of an instance; of a finished one that was told the decision, the state of who told it.
     pub fn state(&self, instance: InstanceId) -> Option<&P> {
-        self.find(instance).map(Instance::state).or(self.left(instance).map(|left| &left.outputs))
+        self.find(instance).map(Instance::state).or(self.archived(instance).map(|decision| decision.outputs))
     }
     /// How many instances run.
     pub fn live(&self) -> usize {
@@ -521,7 +537,7 @@ impl<P: Process> Node<P> {
     }
     /// How many finished instances are remembered.
     pub fn remembered(&self) -> usize {
-        self.over.len() + self.archive.len()
+        self.finished.len() + self.archive.len()
     }
     /// How many bytes of messages of later phases its instances keep together: at most [`EARLY_BYTES`](crate::limits::EARLY_BYTES), or
     /// what that limit says of many processes.
@@ -551,13 +567,13 @@ impl<P: Process> Node<P> {
     }
 }
 
-/// After an event: sets the timer of an instance; whether it has just ended.
+/// Sets the timer of an instance after an event. Returns whether the instance is live.
 #[inline(always)]
-fn is_over<P: Process>(instance: &Instance<P>, now: u64, slot: u32, wheel: &mut Wheel) -> bool {
+fn set_timer<P: Process>(instance: &Instance<P>, now: u64, place: u32, wheel: &mut Wheel) -> bool {
     let waits = instance.waits(now);
     let due = waits.unwrap_or_else(|| instance.due(now));
     if due != u64::MAX {
-        wheel.arm(slot, due);
+        wheel.arm(place, due);
     }
-    waits.is_none() && instance.status() != Status::Running && !instance.buried
+    waits.is_some() || instance.is_live()
 }

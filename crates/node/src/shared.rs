@@ -46,7 +46,7 @@ impl Doing {
 pub(crate) struct Shared {
     pub(crate) config: Config,
     pub(crate) send_queues: SendQueues,
-    pub(crate) tells: VecDeque<(InstanceId, Output)>,
+    pub(crate) outputs: VecDeque<(InstanceId, Output)>,
     pub(crate) counters: Counters,
     pub(crate) pace: Pace,
     /// How many bytes of early messages all instances keep.
@@ -74,7 +74,7 @@ impl Shared {
     pub(crate) fn new(config: Config, header: Header) -> Shared {
         Shared {
             send_queues: SendQueues::new(header, config.n, &config.greeting),
-            tells: VecDeque::new(),
+            outputs: VecDeque::new(),
             counters: Counters::default(),
             pace: Pace::new(&config.timing),
             early: Kept::new(config.n),
@@ -105,8 +105,8 @@ impl Shared {
         left
     }
 
-    pub(crate) fn tell(&mut self, instance: InstanceId, output: Output) {
-        self.tells.push_back((instance, output));
+    pub(crate) fn emit(&mut self, instance: InstanceId, output: Output) {
+        self.outputs.push_back((instance, output));
     }
 
     /// Queues a section for `to`.

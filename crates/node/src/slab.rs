@@ -14,7 +14,7 @@ pub(crate) struct Slab<T> {
     reused: usize,
 }
 
-/// So often it is another place than the one that was given back last. Its memory is cold: once in 16 costs instances a tenth more time.
+/// Reuse an older free place only once in 128, so that memory stays warm. Once in 16 costs instances a tenth more time.
 const ANOTHER: usize = 128;
 
 impl<T> Slab<T> {
@@ -31,8 +31,8 @@ impl<T> Slab<T> {
             let (another, last) = (self.reused / ANOTHER % self.free.len(), self.free.len() - 1);
             self.free.swap(another, last);
         }
-        let slot = self.free.pop()?;
-        Some((slot, self.get_mut(slot)))
+        let place = self.free.pop()?;
+        Some((place, self.get_mut(place)))
     }
 
     /// A new place.
@@ -49,19 +49,19 @@ impl<T> Slab<T> {
     /// # Panics
     /// If there is no such place.
     #[inline]
-    pub(crate) fn get(&self, slot: u32) -> &T {
-        &self.blocks[slot as usize / BLOCK][slot as usize % BLOCK]
+    pub(crate) fn get(&self, place: u32) -> &T {
+        &self.blocks[place as usize / BLOCK][place as usize % BLOCK]
     }
 
     /// # Panics
     /// If there is no such place.
     #[inline]
-    pub(crate) fn get_mut(&mut self, slot: u32) -> &mut T {
-        &mut self.blocks[slot as usize / BLOCK][slot as usize % BLOCK]
+    pub(crate) fn get_mut(&mut self, place: u32) -> &mut T {
+        &mut self.blocks[place as usize / BLOCK][place as usize % BLOCK]
     }
 
-    pub(crate) fn give_back(&mut self, slot: u32) {
-        self.free.push(slot);
+    pub(crate) fn give_back(&mut self, place: u32) {
+        self.free.push(place);
     }
 }
 
@@ -72,9 +72,9 @@ mod tests {
     #[test]
     fn places_are_used_again() {
         let mut slab: Slab<u32> = Slab::new();
-        let slots: Vec<u32> = (0..1000).map(|k| slab.insert(k)).collect();
-        assert_eq!(slots, (0..1000).collect::<Vec<u32>>());
-        assert!(slots.iter().all(|s| slab.get(*s) == s));
+        let places: Vec<u32> = (0..1000).map(|k| slab.insert(k)).collect();
+        assert_eq!(places, (0..1000).collect::<Vec<u32>>());
+        assert!(places.iter().all(|s| slab.get(*s) == s));
         assert_eq!(slab.reuse(), None);
         slab.give_back(7);
         *slab.reuse().expect("one is free").1 = 5000;
@@ -85,12 +85,12 @@ mod tests {
     #[test]
     fn each_free_place_has_its_turn() {
         let mut slab: Slab<u32> = Slab::new();
-        (0..100).map(|_| slab.insert(0)).collect::<Vec<u32>>().into_iter().for_each(|slot| slab.give_back(slot));
+        (0..100).map(|_| slab.insert(0)).collect::<Vec<u32>>().into_iter().for_each(|place| slab.give_back(place));
         for _ in 0..200 * ANOTHER {
-            let (slot, uses) = slab.reuse().expect("all are free");
+            let (place, uses) = slab.reuse().expect("all are free");
             *uses += 1;
-            slab.give_back(slot);
+            slab.give_back(place);
         }
-        assert!((0..100).all(|slot| *slab.get(slot) > 0));
+        assert!((0..100).all(|place| *slab.get(place) > 0));
     }
 }

@@ -66,33 +66,33 @@ impl Wheel {
         ((at / self.tick).max(self.swept) % BUCKETS as u64) as usize
     }
 
-    /// The entry of `slot` fires at `at`, or earlier if it is set already.
+    /// The entry of `place` fires at `at`, or earlier if it is set already.
     #[inline]
-    pub(crate) fn arm(&mut self, slot: u32, at: u64) {
+    pub(crate) fn arm(&mut self, place: u32, at: u64) {
         let has_room = !planted(Bug::TimerShort) || at < 1 << 43;
-        if has_room && self.entries.get(slot as usize).is_none_or(|entry| at < entry.at) {
-            self.set(slot, at);
+        if has_room && self.entries.get(place as usize).is_none_or(|entry| at < entry.at) {
+            self.set(place, at);
         }
     }
 
-    fn set(&mut self, slot: u32, at: u64) {
-        let k = slot as usize;
+    fn set(&mut self, place: u32, at: u64) {
+        let k = place as usize;
         if k >= self.entries.len() {
             self.entries.resize(k + 1, Entry { at: NEVER, before: NONE, after: NONE });
         }
-        self.unlink(slot);
+        self.unlink(place);
         let bucket = self.bucket(at);
-        let after = std::mem::replace(&mut self.first[bucket], slot);
+        let after = std::mem::replace(&mut self.first[bucket], place);
         self.filled[bucket / 64] |= 1 << (bucket % 64);
         self.entries[k] = Entry { at, before: NONE, after };
         if after != NONE {
-            self.entries[after as usize].before = slot;
+            self.entries[after as usize].before = place;
         }
         self.next = self.next.min(at);
     }
 
-    fn unlink(&mut self, slot: u32) {
-        let Entry { at, before, after } = self.entries[slot as usize];
+    fn unlink(&mut self, place: u32) {
+        let Entry { at, before, after } = self.entries[place as usize];
         if at == NEVER {
             return;
         }
@@ -108,7 +108,7 @@ impl Wheel {
         if after != NONE {
             self.entries[after as usize].before = before;
         }
-        self.entries[slot as usize].at = NEVER;
+        self.entries[place as usize].at = NEVER;
     }
 
     /// Appends the places whose time has come to `fired`; they are no longer set.
@@ -121,16 +121,16 @@ impl Wheel {
         let end = (last + 1).min(self.swept.saturating_add(BUCKETS as u64));
         let mut from = self.swept;
         while let Some(tick) = self.next_filled(from, end) {
-            let mut slot = self.first[(tick % BUCKETS as u64) as usize];
-            while slot != NONE {
-                let Entry { at, after, .. } = self.entries[slot as usize];
+            let mut place = self.first[(tick % BUCKETS as u64) as usize];
+            while place != NONE {
+                let Entry { at, after, .. } = self.entries[place as usize];
                 if at <= now {
                     if now - at < 9 * self.tick || !planted(Bug::TimerLate) {
-                        fired.push(slot);
+                        fired.push(place);
                     }
-                    self.unlink(slot);
+                    self.unlink(place);
                 }
-                slot = after;
+                place = after;
             }
             from = tick + 1;
         }
@@ -159,13 +159,13 @@ impl Wheel {
                 return soonest;
             }
             let end = (tick + 1).saturating_mul(self.tick);
-            let (mut slot, mut looked) = (self.first[(tick % BUCKETS as u64) as usize], 0);
-            while slot != NONE && looked < LOOKED_AT {
-                let Entry { at, after, .. } = self.entries[slot as usize];
+            let (mut place, mut looked) = (self.first[(tick % BUCKETS as u64) as usize], 0);
+            while place != NONE && looked < LOOKED_AT {
+                let Entry { at, after, .. } = self.entries[place as usize];
                 soonest = soonest.min(at);
-                (slot, looked) = (after, looked + 1);
+                (place, looked) = (after, looked + 1);
             }
-            if slot != NONE {
+            if place != NONE {
                 // Rounded up to the end of the tick, unless something earlier is known that lies further back.
                 return if soonest < tick.saturating_mul(self.tick) { soonest } else { end };
             }
@@ -193,7 +193,7 @@ mod tests {
     fn step() -> impl Strategy<Value = Step> {
         // Ticks are 10 long and a turn of the wheel 2560.
         prop_oneof![
-            4 => (0u32..60, prop_oneof![3 => 0u64..50, 1 => 0u64..9000]).prop_map(|(slot, after)| Step::Arm(slot, after)),
+            4 => (0u32..60, prop_oneof![3 => 0u64..50, 1 => 0u64..9000]).prop_map(|(place, after)| Step::Arm(place, after)),
             1 => prop_oneof![8 => 0u64..20, 1 => 0u64..4000].prop_map(Step::Fire),
         ]
     }
@@ -207,18 +207,18 @@ mod tests {
             let (mut twin, mut now) = (BTreeMap::<u32, u64>::new(), 0);
             for step in steps {
                 match step {
-                    Step::Arm(slot, after) => {
+                    Step::Arm(place, after) => {
                         let at = now + after;
-                        wheel.arm(slot, at);
-                        let entry = twin.entry(slot).or_insert(at);
+                        wheel.arm(place, at);
+                        let entry = twin.entry(place).or_insert(at);
                         *entry = at.min(*entry);
                     }
                     Step::Fire(after) => {
                         now += after;
                         let mut fired = vec![];
                         wheel.fire(now, &mut fired);
-                        for slot in fired {
-                            prop_assert!(twin.remove(&slot).is_some_and(|at| at <= now), "{} fired at {}", slot, now);
+                        for place in fired {
+                            prop_assert!(twin.remove(&place).is_some_and(|at| at <= now), "{} fired at {}", place, now);
                         }
                         prop_assert!(wheel.next() <= now || twin.values().all(|at| *at > now || at / 10 == now / 10));
                     }
@@ -235,7 +235,7 @@ mod tests {
                 now = now.max(wheel.next());
                 fired.clear();
                 wheel.fire(now, &mut fired);
-                fired.iter().for_each(|slot| assert!(twin.remove(slot).is_some_and(|at| at <= now)));
+                fired.iter().for_each(|place| assert!(twin.remove(place).is_some_and(|at| at <= now)));
             }
             prop_assert_eq!(wheel.next(), NEVER);
         }

@@ -478,3 +478,43 @@ fn what_the_application_knows_from_elsewhere_leaves_its_place() {
     assert!(!t.nodes[0].is_gathering() && t.nodes[0].live() == 0);
     assert_eq!(status(&t, 5), None);
 }
+
+#[test]
+fn a_panic_in_a_decision_for_an_archived_instance_stops_no_other() {
+    use heardof::core::{Datum, Sort, value::DecodeError};
+
+    #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    struct Touchy(u64);
+    impl heardof::core::Value for Touchy {
+        fn sort() -> Sort {
+            u64::sort()
+        }
+        fn to_datum(&self) -> Datum {
+            self.0.to_datum()
+        }
+        fn from_datum(datum: &Datum) -> Option<Self> {
+            u64::from_datum(datum).map(Touchy)
+        }
+        fn visit(&self, _: &mut dyn FnMut(&dyn std::any::Any)) {}
+        fn encode(&self, out: &mut Vec<u8>) {
+            self.0.encode(out);
+        }
+        fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
+            u64::decode(input).inspect(|value| assert!(*value != 13, "as asked")).map(Touchy)
+        }
+    }
+    type Algorithm = heardof_algorithms::OneThirdRule<Touchy>;
+    let decision = |value| {
+        let payload = encoded(&(true, Algorithm { x: Touchy(value), decision: Some(Touchy(value)) }));
+        frame_of(1, &[Section { kind: Kind::Decision, instance: 0, count: 1, round: 1, payload: &payload }])
+    };
+    let mut node = Node::<Algorithm>::new(Config::new("trio", 1, Pid::new(0), 3)).expect("a node");
+    node.handle_start(0, &mut NoApp);
+    node.handle_propose(0, 0, (), Touchy(1), &mut NoApp).expect("new");
+    node.handle_frame(0, Pid::new(1), &decision(1), &mut NoApp);
+    node.handle_propose(0, 1, (), Touchy(1), &mut NoApp).expect("new");
+    node.handle_frame(0, Pid::new(1), &decision(13), &mut NoApp);
+    assert_eq!([node.status(0), node.status(1)], [Some(Status::Retired), Some(Status::Running)]);
+    assert_eq!((node.live(), node.counters().panics), (1, 1));
+    assert!(matches!(node.poll_output(), Some((0, Output::Alarm(_)))));
+}

@@ -1,7 +1,7 @@
 //! Typed calls into an algorithm: what happens in one round with its message type known.
 
+use super::Extra;
 use crate::InstanceId;
-use crate::instance::{Extra, Why};
 use crate::limits::HISTORY_ROUNDS;
 use crate::planted::{Bug, credited, planted};
 use crate::send_queues::TooLarge;
@@ -215,6 +215,14 @@ impl<P: Process> PooledVisitor<P> for Ask<'_, P> {
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, _: &mut Pool<R::Message>) -> Asked {
         Asked::of::<P, R>(self.0, mailbox, self.1, self.2)
     }
+}
+
+/// Why a round is left.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Why {
+    Enough,
+    Deadline,
+    CatchUp,
 }
 
 /// Executes `update` and gives the mailbox back; false, and nothing is done, if `ready` says `Block`.

@@ -1,7 +1,8 @@
 //! What comes in for an instance: messages of its round, of later rounds, of rounds it has left; questions of blocked peers.
 
 use super::calls::{Asked, Hear, Heard, Senders};
-use super::{Instance, Stage, Turn};
+use super::life::Life;
+use super::{Instance, Turn};
 use crate::limits::MAX_ROUNDS_AHEAD;
 use crate::planted::{Bug, planted};
 use crate::wire::{Kind, Section};
@@ -13,13 +14,14 @@ impl<P: Process> Instance<P> {
     /// timer is set as it was, and it goes on.
     #[inline(always)]
     pub(crate) fn section(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) -> bool {
-        if self.stage == Stage::Running && section.kind == Kind::Message && section.round == self.round {
+        if self.life.is_in_round() && section.kind == Kind::Message && section.round == self.round {
             return self.message(turn, from, section.payload);
         }
-        match (self.stage, section.kind) {
-            (Stage::Stopped, _) | (_, Kind::Here) => {}
-            (_, Kind::Decision) => self.decision(turn, from, section.payload),
-            (Stage::Retired, kind) => self.answer(turn, from, kind, section.round),
+        match (self.life, section.kind) {
+            (Life::Stopped, _) | (_, Kind::Here) => {}
+            // A helping instance does not retire on a decision: where two processes may lie, two decisions convince no other process.
+            (Life::Retired, _) | (Life::Helping(_), Kind::Decision) => self.answer(turn.shared, from, section),
+            (_, Kind::Decision) => self.receive_decision(turn, from, section.payload),
             (_, Kind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
             (_, kind) => {
                 if section.round > self.round && section.round - self.round > MAX_ROUNDS_AHEAD {
@@ -44,7 +46,7 @@ impl<P: Process> Instance<P> {
         if noted {
             self.note(turn, from, self.round);
         }
-        let (running, k) = (self.stage == Stage::Running, usize::from(self.k));
+        let (running, k) = (self.life.is_in_round(), usize::from(self.k));
         let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running };
         match P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, hear) {
             Heard::Yes => {}
@@ -63,9 +65,9 @@ impl<P: Process> Instance<P> {
     /// A message of another round, or a question.
     fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: Kind, section: &Section<'_>) {
         let round = section.round;
-        if turn.shared.passes_on::<P>() && self.rests() && (kind != Kind::Message || round > self.round) {
+        if turn.shared.passes_on::<P>() && matches!(self.life, Life::Helping(_)) && (kind != Kind::Message || round > self.round) {
             // One of several who say the same, perhaps: then that is enough, and else this process takes part again.
-            self.tell_decision(turn, from);
+            self.decision_for(turn.shared, from).send(turn.shared, from);
         }
         match kind {
             Kind::Message if round < self.round => {
@@ -78,7 +80,7 @@ impl<P: Process> Instance<P> {
             Kind::Ask | Kind::Decision => {}
         }
         let news = self.note(turn, from, round);
-        if news && self.stage == Stage::Running {
+        if news && self.life.is_in_round() {
             let asked = self.ask(turn);
             self.run(turn, Some(asked));
         }

@@ -17,7 +17,7 @@ impl<P: Process> Instance<P> {
         let (coin, request) = (self.drawn(), self.asked());
         let state = digest_in(&mut shared.scratch, &self.state);
         let record = RoundRecord { round: self.round as usize, state, coin, heard, request };
-        shared.tell(self.id, Output::Record(Record::Round(record)));
+        shared.emit(self.id, Output::Record(Record::Round(record)));
     }
 
     /// Tells how outputs changed in the round that ends.
@@ -31,7 +31,7 @@ impl<P: Process> Instance<P> {
                 if shared.config.park {
                     self.extra.get_or_insert_default().changed.push(changed);
                 } else {
-                    shared.tell(self.id, changed);
+                    shared.emit(self.id, changed);
                 }
             }
         }
@@ -43,7 +43,7 @@ impl<P: Process> Instance<P> {
     pub(super) fn record_entry(&mut self, shared: &mut Shared) {
         let (coin, request) = (self.drawn(), self.asked());
         if coin.is_some() || request.is_some() {
-            shared.tell(self.id, Output::Record(Record::Sending(Sending { round: self.round as usize, coin, request })));
+            shared.emit(self.id, Output::Record(Record::Sending(Sending { round: self.round as usize, coin, request })));
         }
     }
 

@@ -10,7 +10,8 @@
 //! rounds; nobody else can send it.
 
 use super::calls::Encoded;
-use super::{Birth, Instance, Stage, witnesses};
+use super::life::{Awaits, Life};
+use super::{Initial, Instance, witnesses};
 use crate::app::App;
 use crate::limits::HISTORY_ROUNDS;
 use crate::planted::{Bug, planted};
@@ -106,25 +107,25 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
     })
 }
 
-impl<P: Process> Birth<P> {
+impl<P: Process> Initial<P> {
     /// An instance that comes back into `round`, and the messages of the last rounds that may block.
-    pub(crate) fn again(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
+    pub(crate) fn recovered(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
         let Remembered { parameters, coin, request, state, history } = remembered;
-        let mut birth = Birth::with(shared, round, parameters, state);
-        birth.ctx = birth.ctx.with_coin(coin != planted(Bug::CoinForgotten)).with_request(request);
-        (birth, if planted(Bug::DebtsForgotten) { History::new() } else { history })
+        let mut initial = Initial::with(shared, round, parameters, state);
+        initial.ctx = initial.ctx.with_coin(coin != planted(Bug::CoinForgotten)).with_request(request);
+        (initial, if planted(Bug::DebtsForgotten) { History::new() } else { history })
     }
 
     /// An instance that is over.
-    pub(crate) fn over(shared: &mut Shared, Ended { parameters, outputs }: Ended<P>) -> Self {
-        Birth::with(shared, 0, parameters, outputs)
+    pub(crate) fn retired(shared: &mut Shared, Ended { parameters, outputs }: Ended<P>) -> Self {
+        Initial::with(shared, 0, parameters, outputs)
     }
 
     pub(crate) fn with(shared: &mut Shared, round: u64, parameters: P::Parameters, state: P) -> Self {
         let (me, n, phase) = (shared.config.me, shared.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
         // A panic here is one before there is an instance.
         let (coordinator, faulty) = shared.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
-        Birth { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters), faulty }
+        Initial { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters), faulty }
     }
 }
 
@@ -147,10 +148,10 @@ impl<P: Process> Instance<P> {
     }
 
     /// It waits before `round`, as it did when its record became durable.
-    pub(crate) fn come_back(&mut self, round: u64, history: History) {
+    pub(crate) fn recover_into(&mut self, round: u64, history: History) {
         let round = round + u64::from(planted(Bug::RoundAhead));
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
-        self.stage = Stage::Parked;
+        self.life.wait_for(Awaits::Disk);
         if !history.is_empty() {
             self.extra.get_or_insert_default().history = history;
         }
@@ -162,10 +163,9 @@ impl<P: Process> Instance<P> {
     }
 
     /// It is over, as it was: it answers stragglers, and the application is told what was decided.
-    pub(crate) fn come_back_over(&mut self, app: &mut dyn App<P>) {
-        self.stage = Stage::Retired;
+    pub(crate) fn recover_retired(&mut self, app: &mut dyn App<P>) {
+        self.life = Life::Retired;
         if self.state.settled() {
-            self.decided = true;
             app.decided(self.id, &self.state, None);
         } else {
             app.halted(self.id);

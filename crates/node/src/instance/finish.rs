@@ -1,28 +1,19 @@
-//! After the rounds: a retired instance answers stragglers, and says farewell if it is to.
+//! How an instance finishes: it retires, stays to help, or adopts a decision. With [`Config::farewell`](crate::Config::farewell) it then
+//! announces that to the others. Its answers to stragglers are in [`crate::decision`].
 
 use super::calls::outputs;
-use super::{Instance, Stage, Turn};
-use crate::InstanceId;
+use super::life::Life;
+use super::{Instance, Turn};
+use crate::decision::{self, Decision};
 use crate::limits::MAX_BACK_OFF;
 use crate::output::Output;
 use crate::planted::{Bug, planted};
-use crate::shared::{Doing, Shared};
-use crate::wire::Kind;
+use crate::shared::Shared;
+use crate::wire::Section;
 use heardof_core::Pid;
-use heardof_core::process::{Process, Rounds};
+use heardof_core::process::Process;
 use heardof_core::trace::{End, Record};
-use heardof_core::value::{Value, decode_all};
-
-/// Tells a straggler the outputs of an instance that ended before `round`. `knows`: whether this process knows that `to` has finished.
-pub(crate) fn tell_decision<P: Process>(shared: &mut Shared, id: InstanceId, round: u64, outputs: &P, knows: bool, to: Pid) {
-    let mut payload = std::mem::take(&mut shared.scratch);
-    payload.clear();
-    payload.push(u8::from(knows));
-    outputs.encode(&mut payload);
-    shared.counters.decisions_out += 1;
-    shared.send(to, Kind::Decision, id, round, &payload);
-    shared.scratch = payload;
-}
+use heardof_core::value::Value;
 
 impl<P: Process> Instance<P> {
     /// The instance ends; stragglers are told what it was told, or its own state.
@@ -35,7 +26,7 @@ impl<P: Process> Instance<P> {
 
     /// The same where all mailboxes are empty: the next instance in this place must not find messages of this one.
     pub(super) fn retire_empty(&mut self, turn: &mut Turn<'_, P>, end: End) {
-        self.stage = Stage::Retired;
+        self.life = Life::Retired;
         let told = self.extra.take().map(|extra| {
             extra.early.drop_all(&mut turn.shared.early);
             (extra.told, extra.finished)
@@ -45,7 +36,7 @@ impl<P: Process> Instance<P> {
             let mut bytes = vec![];
             self.ctx.parameters().encode(&mut bytes);
             outputs.encode(&mut bytes);
-            turn.shared.tell(self.id, Output::Over { bytes });
+            turn.shared.emit(self.id, Output::Over { bytes });
         }
         let config = &turn.shared.config;
         if config.farewell || told.as_ref().is_some_and(|(told, _)| told.is_some()) {
@@ -56,17 +47,20 @@ impl<P: Process> Instance<P> {
             }
         }
         if config.record {
-            turn.shared.tell(self.id, Output::Record(Record::End(end)));
+            turn.shared.emit(self.id, Output::Record(Record::End(end)));
         }
         if turn.shared.config.tell {
-            turn.shared.tell(self.id, Output::Retired { round: self.round });
+            turn.shared.emit(self.id, Output::Retired { round: self.round });
         }
     }
 
-    /// It has decided, which is of no use to others: it stays, and takes part in their rounds, but begins none.
-    pub(super) fn rest(&mut self, turn: &mut Turn<'_, P>) {
-        if !std::mem::replace(&mut self.rests, true) && turn.shared.config.farewell {
-            self.says_farewell(turn);
+    /// Its decision does not suffice for others, so it takes part in the phases that they begin.
+    pub(super) fn stay_to_help(&mut self, turn: &mut Turn<'_, P>) {
+        if let Life::Decided(event) = self.life {
+            self.life = Life::Helping(event);
+            if turn.shared.config.farewell {
+                self.says_farewell(turn);
+            }
         }
     }
 
@@ -81,26 +75,31 @@ impl<P: Process> Instance<P> {
         self.extra.as_ref().map_or(u64::MAX, |extra| extra.remind_at)
     }
 
-    /// A process that still takes part in rounds speaks.
-    pub(super) fn answer(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: Kind, round: u64) {
-        if straggles::<P>(kind, round, self.round) {
-            self.tell_decision(turn, from);
-        } else {
-            turn.shared.counters.messages_late += 1;
+    /// Passes a section to [`Decision::answer`].
+    pub(super) fn answer(&mut self, shared: &mut Shared, from: Pid, section: &Section<'_>) {
+        if self.decision_for(shared, from).answer(shared, from, section) {
+            self.note_finished(shared, from);
         }
     }
 
-    pub(super) fn tell_decision(&mut self, turn: &mut Turn<'_, P>, to: Pid) {
+    pub(super) fn decision_for(&self, shared: &Shared, to: Pid) -> Decision<'_, P> {
         let told = self.extra.as_ref().and_then(|extra| extra.told.as_ref());
-        // Without farewells nobody wants to know who else has finished.
-        let knows = !turn.shared.config.farewell || self.has_finished(to);
-        tell_decision(turn.shared, self.id, self.round, told.unwrap_or(&self.state), knows, to);
+        let wants_reply = shared.config.farewell && !self.has_finished(to);
+        Decision { id: self.id, round: self.round, outputs: told.unwrap_or(&self.state), wants_reply }
     }
 
-    /// Whether it needs no more than its outputs from now on; they are what this returns.
+    fn note_finished(&mut self, shared: &Shared, q: Pid) {
+        if shared.config.farewell {
+            let finished = &mut self.extra.get_or_insert_default().finished;
+            finished.resize(shared.config.n, false);
+            finished[q.index()] = true;
+        }
+    }
+
+    /// Its last round and its outputs, if it needs nothing else any more.
     #[inline]
-    pub(crate) fn leaves(&mut self, shared: &Shared) -> Option<(u64, &mut P)> {
-        if self.stage != Stage::Retired || shared.config.farewell {
+    pub(crate) fn for_archive(&mut self, shared: &Shared) -> Option<(u64, &mut P)> {
+        if self.life != Life::Retired || shared.config.farewell {
             return None;
         }
         let told = self.extra.as_mut().and_then(|extra| extra.told.as_mut());
@@ -118,7 +117,7 @@ impl<P: Process> Instance<P> {
         }
         let unfinished: Vec<Pid> = turn.shared.others().filter(|q| !self.has_finished(*q)).collect();
         for q in &unfinished {
-            self.tell_decision(turn, *q);
+            self.decision_for(turn.shared, *q).send(turn.shared, *q);
         }
         let longest = turn.shared.config.timing.round_timeout.saturating_mul(MAX_BACK_OFF);
         if let Some(extra) = &mut self.extra {
@@ -133,32 +132,20 @@ impl<P: Process> Instance<P> {
         Pid::all(self.ctx.n()).filter(move |q| *q != me && !self.has_finished(*q))
     }
 
-    /// A process that has finished tells its decision. It is reported, never written into the state.
-    pub(super) fn decision(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) {
-        let Some((heard_ours, bytes)) = payload.split_first() else {
-            turn.shared.counters.decisions_malformed += 1;
-            return;
-        };
-        let Ok(theirs) = turn.shared.run(Doing::Decode, || decode_all::<P>(bytes)) else {
-            turn.shared.counters.decisions_malformed += 1;
-            return;
-        };
-        if turn.shared.config.farewell {
-            let finished = &mut self.extra.get_or_insert_default().finished;
-            finished.resize(turn.shared.config.n, false);
-            finished[from.index()] = true;
-        }
-        // One that rests goes on doing so: others may need its messages, for two who have decided convince nobody where two may lie.
-        if self.stage == Stage::Retired || self.rests() || !turn.shared.passes_on::<P>() || !theirs.settled() {
+    /// A live instance receives the decision of a finished process. It reports the outputs, and never writes them into its state.
+    pub(super) fn receive_decision(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) {
+        let Some((theirs, wants_reply)) = decision::decode::<P>(turn.shared, payload) else { return };
+        self.note_finished(turn.shared, from);
+        if !turn.shared.passes_on::<P>() || !theirs.settled() {
             turn.shared.counters.decisions_known += 1;
-        } else if self.decided {
-            // Only the rest of the phase was left to do, and whom it was for has finished or is told.
+        } else if let Life::Decided(_) = self.life {
+            // It was completing the phase for the others, which can now get the decision instead.
             self.retire(turn, End::Retired(self.round as usize));
         } else if self.vouched(from, &theirs) {
             self.adopt(turn, from, theirs);
         }
-        if (self.stage == Stage::Retired || self.rests()) && *heard_ours == 0 {
-            self.tell_decision(turn, from);
+        if self.life == Life::Retired && wants_reply {
+            self.decision_for(turn.shared, from).send(turn.shared, from);
         }
     }
 
@@ -181,25 +168,15 @@ impl<P: Process> Instance<P> {
             let outputs = outputs(&theirs);
             for (field, value) in outputs.iter().filter(|_| records) {
                 let (field, value) = (field.to_string(), value.to_string());
-                turn.shared.tell(self.id, Output::Record(Record::Forwarded { round: round as usize, field, value }));
+                turn.shared.emit(self.id, Output::Record(Record::Forwarded { round: round as usize, field, value }));
             }
             if tells {
-                turn.shared.tell(self.id, Output::Forwarded { round, from, outputs });
+                turn.shared.emit(self.id, Output::Forwarded { round, from, outputs });
             }
         }
-        self.decided = true;
         turn.shared.counters.decided += 1;
         turn.app.decided(self.id, &theirs, Some(from));
         self.extra.get_or_insert_default().told = Some(theirs);
         self.retire(turn, End::Retired(round as usize));
     }
-}
-
-/// Whether a process that speaks of this round to one that had ended before `ended` has missed the decision. One that is merely slow with the
-/// messages of the last phase needs nothing: the last acknowledgement of every phase is late. One that asks, that is in a later round, or still
-/// in an earlier phase, is told.
-pub(crate) fn straggles<P: Process>(kind: Kind, round: u64, ended: u64) -> bool {
-    let phase = |round: u64| round / P::Rounds::len() as u64;
-    let misses = kind != Kind::Message || round >= ended || phase(round) < phase(ended.saturating_sub(1));
-    misses && !planted(Bug::SilentInTheEnd)
 }

@@ -2,7 +2,7 @@
 
 use super::{InstanceId, Node, Start};
 use crate::app::App;
-use crate::instance::{Birth, Ended, Remembered};
+use crate::instance::{Ended, Initial, Remembered};
 use crate::limits::MAX_ROUND;
 use crate::output::Output;
 use crate::planted::{Bug, planted};
@@ -13,9 +13,9 @@ use heardof_core::trace::Record;
 use heardof_core::value::DecodeError;
 
 /// What an instance comes back as.
-enum Again<P: Process> {
+enum Stored<P: Process> {
     Round(u64, Remembered<P>),
-    Over(Ended<P>),
+    Retired(Ended<P>),
 }
 
 impl<P: Process> Node<P> {
@@ -34,33 +34,33 @@ impl<P: Process> Node<P> {
         }
         let malformed = |why: DecodeError| RecoverError::Malformed { instance, why };
         let mut todo = Some(match entry {
-            Entry::State { round, bytes } => Again::Round(*round, Remembered::read(bytes).map_err(malformed)?),
-            Entry::Over { bytes } => Again::Over(Ended::read(bytes).map_err(malformed)?),
+            Entry::State { round, bytes } => Stored::Round(*round, Remembered::read(bytes).map_err(malformed)?),
+            Entry::Over { bytes } => Stored::Retired(Ended::read(bytes).map_err(malformed)?),
         });
         self.guarded(self.now, app, |node, app| {
             match todo.take() {
                 None => {}
-                Some(Again::Over(_)) if planted(Bug::EndForgotten) => {}
-                Some(Again::Round(round, remembered)) => {
-                    let (birth, history) = Birth::again(&mut node.shared, round, remembered);
-                    let slot = node.place(instance, birth);
-                    node.instances.get_mut(slot).come_back(round, history);
+                Some(Stored::Retired(_)) if planted(Bug::EndForgotten) => {}
+                Some(Stored::Round(round, remembered)) => {
+                    let (initial, history) = Initial::recovered(&mut node.shared, round, remembered);
+                    let place = node.place(instance, initial);
+                    node.instances.get_mut(place).recover_into(round, history);
                     if node.shared.config.record {
-                        node.shared.tell(instance, Output::Record(Record::Recovered(round as usize)));
+                        node.shared.emit(instance, Output::Record(Record::Recovered(round as usize)));
                     }
-                    node.waiting.push(slot);
+                    node.waiting.push(place);
                 }
-                Some(Again::Over(ended)) => {
-                    let birth = Birth::over(&mut node.shared, ended);
-                    let slot = node.place(instance, birth);
-                    node.instances.get_mut(slot).come_back_over(app);
-                    node.bury(slot);
+                Some(Stored::Retired(ended)) => {
+                    let initial = Initial::retired(&mut node.shared, ended);
+                    let place = node.place(instance, initial);
+                    node.instances.get_mut(place).recover_retired(app);
+                    node.finish(place);
                 }
             }
             false
         });
         self.shared.counters.recovered += 1;
-        self.stillborn.take().map_or(Ok(()), |what| Err(RecoverError::Panic { instance, what }))
+        self.init_panic.take().map_or(Ok(()), |what| Err(RecoverError::Panic { instance, what }))
     }
 
     /// The application starts an instance that has run before, in another life of this process: it enters `round` with this state, once that is
@@ -76,7 +76,7 @@ impl<P: Process> Node<P> {
         (round, state): (u64, P),
         app: &mut dyn App<P>,
     ) -> Result<(), ProposeError> {
-        self.begin_instance(now, instance, app, |shared| (Birth::with(shared, round, parameters, state), Start::In(round)))
+        self.begin_instance(now, instance, app, |shared| (Initial::with(shared, round, parameters, state), Start::In(round)))
     }
 
     /// The application starts an instance whose rounds before `round` are of no use, for whoever leads them is gone. This process executes them as if others were further,
@@ -94,7 +94,7 @@ impl<P: Process> Node<P> {
     ) -> Result<(), ProposeError> {
         self.begin_instance(now, instance, app, |shared| {
             shared.counters.started += 1;
-            (Birth::of(instance, shared, parameters, input), Start::Behind(round))
+            (Initial::of(instance, shared, parameters, input), Start::Behind(round))
         })
     }
 }

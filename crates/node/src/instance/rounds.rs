@@ -1,0 +1,232 @@
+//! The loop of the rounds.
+//!
+//! ```text
+//!     ┌──► enter: send ──► why_leave: wait ──► leave: update ──► next: persist ──► resume: report a decision ──┐
+//!     └────────────────────────────────────────────────────────────────────────────────────────────────────────┘
+//! ```
+//!
+//! A round ends when `ready` says so, when all processes were heard, at its deadline, or when another process is ahead. It does not end
+//! while `ready` returns `Block`. Then the instance asks for the missing messages, first at the deadline and then at growing intervals.
+//! Peers keep the messages of their last [`HISTORY_ROUNDS`](crate::limits::HISTORY_ROUNDS) rounds that may block.
+
+use super::calls::{self, Asked, Asks, Enter, Leave, Why};
+use super::life::{Awaits, Life};
+use super::{Instance, Turn};
+use crate::clock::patience;
+use crate::limits::{MAX_MESSAGE, ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
+use crate::output::{Alarm, Output};
+use crate::planted::{Bug, planted};
+use crate::send_queues::TooLarge;
+use crate::shared::Doing;
+use heardof_core::Phase;
+use heardof_core::process::{Process, Rounds};
+use heardof_core::trace::End;
+
+impl<P: Process> Instance<P> {
+    /// Executes the rounds that may be left, at most [`ROUNDS_PER_EVENT`] of them; `asked` is what the current one says.
+    #[inline]
+    pub(super) fn run(&mut self, turn: &mut Turn<'_, P>, mut asked: Option<Asked>) {
+        for k in 0..ROUNDS_PER_EVENT {
+            let Some(says) = asked else { return };
+            let Some(why) = self.why_leave(turn, says) else { return self.life.wait_for(Awaits::Messages) };
+            if k >= ROUNDS_OF_ITS_OWN && !turn.shared.shares_round() {
+                break;
+            }
+            if why != Why::Enough {
+                self.clock.cut_short();
+                let counters = &mut turn.shared.counters;
+                counters.rounds_by_deadline += u64::from(why == Why::Deadline);
+                counters.rounds_by_catching_up += u64::from(why == Why::CatchUp);
+            }
+            asked = self.leave(turn, why);
+        }
+        if asked.is_some() {
+            self.life.wait_for(Awaits::Turn);
+        }
+    }
+
+    pub(super) fn ask(&mut self, turn: &mut Turn<'_, P>) -> Asked {
+        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Ask(&self.state, &self.ctx, turn.shared))
+    }
+
+    /// Why the round may be left now.
+    #[inline]
+    fn why_leave(&mut self, turn: &mut Turn<'_, P>, asked: Asked) -> Option<Why> {
+        if self.has_none_to_help() {
+            return None;
+        }
+        if asked == Asked::Go {
+            return Some(Why::Enough);
+        }
+        if asked == Asked::Block && !(planted(Bug::BlockExpires) && self.clock.expired(turn.now)) {
+            return None;
+        }
+        if let Asked::Sync(k) = asked
+            && self.here(turn) < k as usize
+        {
+            return None;
+        }
+        if self.clock.expired(turn.now) && !planted(Bug::DeadlineIgnored) {
+            return Some(Why::Deadline);
+        }
+        // Two rounds ahead is too late for grace.
+        let follows = self.lead > self.round + 1 || self.lead > self.round && self.clock.may_follow(turn.now);
+        follows.then_some(Why::CatchUp)
+    }
+
+    /// The round ends; what the next one says, if it was entered. Not inlined: most events take one step, and in a loop the compiler
+    /// would prepare for many.
+    #[inline(never)]
+    fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
+        if !P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave) {
+            turn.shared.counters.left_below_ready += 1;
+            self.stop(turn, Alarm::LeftBelowReady { round: self.round });
+            return None;
+        }
+        turn.shared.counters.rounds += 1;
+        if turn.shared.config.record {
+            self.record(turn.shared);
+        }
+        if turn.shared.config.tell {
+            self.changes(turn.shared);
+        }
+        self.round += 1;
+        // There are at most eight rounds in a phase.
+        self.k = if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
+        self.next(turn, why == Why::Deadline)
+    }
+
+    /// Between two rounds: the state is made durable before anything is sent that depends on it.
+    #[inline(always)]
+    pub(super) fn next(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+        if !turn.shared.config.park {
+            if turn.shared.config.votes != 0 && self.votes(turn.shared.config.votes) {
+                self.life.wait_for(Awaits::Disk);
+                turn.app.keep(self.id, self.round, &self.state);
+                return None;
+            }
+            return self.resume(turn, by_deadline);
+        }
+        self.life.wait_for(Awaits::Disk);
+        if by_deadline {
+            self.extra.get_or_insert_default().unheard.clone_from(&turn.shared.unheard);
+        }
+        self.advance_context(turn);
+        turn.shared.emit(self.id, Output::Persist { round: self.round, bytes: self.remember() });
+        if planted(Bug::SyncExpires) {
+            self.clock.enter(&turn.shared.config.timing, turn.now, false, 1);
+        }
+        if planted(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
+    }
+
+    /// Whether the round that has ended, or the phase that begins, is one that the application keeps.
+    fn votes(&self, rounds: u8) -> bool {
+        let last = if self.k == 0 { P::Rounds::len() - 1 } else { usize::from(self.k) - 1 };
+        // Whoever has decided speaks no more.
+        self.round > 0 && !self.state.settled() && (self.k == 0 || rounds >> last & 1 == 1)
+    }
+
+    #[inline(always)]
+    pub(super) fn resume(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+        self.life.wait_for(Awaits::Messages);
+        if turn.shared.config.park
+            && let Some(extra) = &mut self.extra
+        {
+            extra.changed.drain(..).for_each(|changed| turn.shared.emit(self.id, changed));
+        }
+        if self.is_undecided() && self.state.settled() {
+            self.life = Life::Decided(Awaits::Messages);
+            turn.shared.counters.decided += 1;
+            turn.app.decided(self.id, &self.state, None);
+        }
+        // Not in the middle of a phase: the others may yet need what this process says in it.
+        if !self.is_undecided() && self.k == 0 && self.round > 0 && turn.shared.config.retire_when_decided {
+            // Nobody believes one process alone where some may lie; so those who have not decided need its messages.
+            if !turn.shared.passes_on::<P>() || self.faulty > 0 {
+                self.stay_to_help(turn);
+                return self.enter(turn, by_deadline);
+            }
+            let end = End::Retired(self.round as usize);
+            // At the end of a phase mailboxes are empty: what is early for the next phase waits elsewhere. A parked instance has let
+            // some in since; with `votes` none is parked that has decided.
+            if turn.shared.config.park {
+                self.retire(turn, end)
+            } else {
+                self.retire_empty(turn, end)
+            }
+            return None;
+        }
+        self.enter(turn, by_deadline)
+    }
+
+    #[inline(always)]
+    fn enter(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+        // Persist before send, seen from here: a parked instance has no business with the network.
+        assert!(self.life.is_in_round(), "an instance enters a round when its state is durable");
+        if turn.shared.run(Doing::Halted, || self.state.halted()) {
+            if turn.shared.config.tell {
+                turn.shared.emit(self.id, Output::Halted { round: self.round });
+            }
+            if self.is_undecided() {
+                turn.app.halted(self.id);
+            }
+            self.retire(turn, End::Halted(self.round as usize));
+            return None;
+        }
+        if !turn.shared.config.park {
+            self.advance_context(turn);
+        }
+        // Who goes on for ever has all the time there is.
+        let patience = if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
+        self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+        if self.extra.is_some() && self.k == 0 {
+            self.take_early(turn);
+        }
+        let asks = match by_deadline {
+            // Rounds in which one waits for nobody are soon over, and may say nothing: without this, two processes could begin each phase a
+            // time-out apart for ever.
+            _ if self.k == 0 && self.clock.take_cut_short() => Asks::Everybody,
+            true => Asks::Unheard,
+            false => Asks::Nobody,
+        };
+        let Instance { id, round, state, ctx, extra, .. } = self;
+        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks };
+        let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
+        if turn.shared.config.tell {
+            turn.shared.emit(self.id, Output::Entered { round: self.round });
+        }
+        if turn.shared.config.record {
+            self.record_entry(turn.shared);
+        }
+        if self.lead > self.round {
+            self.clock.ahead(&turn.shared.config.timing, turn.now);
+        }
+        match asked {
+            Ok(asked) => Some(asked),
+            Err(TooLarge(bytes)) => {
+                self.stop(turn, Alarm::MessageTooLarge { round: self.round, bytes, limit: MAX_MESSAGE });
+                None
+            }
+        }
+    }
+
+    /// What the process sees in a round after the first.
+    #[inline(always)]
+    fn advance_context(&mut self, turn: &mut Turn<'_, P>) {
+        if self.round == 0 {
+            return;
+        }
+        let (mut phase, mut coordinator) = (self.ctx.phase(), self.ctx.coordinator());
+        if self.k == 0 {
+            phase = Phase::new(self.round as usize / P::Rounds::len());
+            let of_phase = if planted(Bug::CoordinatorStays) { Phase::new(0) } else { phase };
+            coordinator = turn.shared.run(Doing::Coordinator, || P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters()));
+        }
+        let coin = turn.shared.coin(self.id, self.round);
+        self.ctx.enter(self.round as usize, phase, coordinator, coin);
+        if let Some(extra) = &mut self.extra {
+            self.ctx.ask(extra.requests.pop_front());
+        }
+    }
+}
