@@ -28,15 +28,16 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 22] = [
+const ARROWS: [(&str, &[&str]); 23] = [
     ("core", &[]),
     ("syntax", &[]),
     ("macros", &["heardof-syntax"]),
     ("reader", &["heardof-core", "heardof-syntax"]),
     ("heardof", &["heardof-core", "heardof-macros", "heardof-cli"]),
-    ("check", &["heardof-core"]),
+    ("parallel", &[]),
+    ("check", &["heardof-core", "heardof-parallel"]),
     ("logic", &[]),
-    ("prove", &["heardof-core", "heardof-logic"]),
+    ("prove", &["heardof-core", "heardof-logic", "heardof-parallel"]),
     ("infer", &["heardof-core", "heardof-check", "heardof-prove"]),
     ("certify", &[]),
     (
@@ -45,7 +46,7 @@ const ARROWS: [(&str, &[&str]); 22] = [
     ),
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
-    ("sim", &["heardof-core", "heardof-node"]),
+    ("sim", &["heardof-core", "heardof-node", "heardof-parallel"]),
     ("log", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net"]),
     (
         "cli",
@@ -57,6 +58,7 @@ const ARROWS: [(&str, &[&str]); 22] = [
             "heardof-certify",
             "heardof-node",
             "heardof-net",
+            "heardof-parallel",
             "heardof-reader",
             "heardof-sim",
         ],

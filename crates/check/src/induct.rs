@@ -21,7 +21,6 @@ use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Kind, Node};
 use heardof_core::machine::{Interpreted, Machine, Stuck};
 use heardof_core::{Datum, Pid};
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// Combinations looked at for one round before it is refused.
@@ -75,34 +74,17 @@ pub fn induction(
     let text = Interpreted::new(a.clone());
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
     let tasks = tasks(machine, &facts, &options)?;
-    let (next, shared) = (AtomicUsize::new(0), Mutex::new((vec![], None::<CheckError>)));
-    std::thread::scope(|scope| {
-        for _ in 0..options.threads.max(1) {
-            scope.spawn(|| {
-                loop {
-                    let number = next.fetch_add(1, Ordering::Relaxed);
-                    let Some(task) = tasks.get(number) else { return };
-                    let result = one(machine, &text, &facts, task);
-                    let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
-                    match result {
-                        Ok(outcome) => shared.0.push((number, outcome)),
-                        Err(error) => {
-                            shared.1.get_or_insert(error);
-                            next.store(tasks.len(), Ordering::Relaxed);
-                        }
-                    }
-                    progress(shared.0.len(), tasks.len());
-                }
-            });
-        }
-    });
-    let (mut outcomes, error) = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
-    if let Some(error) = error {
-        return Err(error);
-    }
-    outcomes.sort_by_key(|(number, _)| *number);
+    let done = Mutex::new(0);
+    let work = |(): &mut (), task| {
+        one(machine, &text, &facts, task).inspect(|_| {
+            let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
+            *done += 1;
+            progress(*done, tasks.len());
+        })
+    };
+    let outcomes = heardof_parallel::map(options.threads, &tasks, || Ok(()), work)?;
     let mut report = InductionReport::default();
-    for (number, (figures, violations)) in outcomes {
+    for (number, (figures, violations)) in outcomes.into_iter().enumerate() {
         let n = tasks[number].n;
         if report.figures.last().is_none_or(|f: &InductionFigures| f.n != n) {
             report.figures.push(InductionFigures { n, ..Default::default() });

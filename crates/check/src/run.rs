@@ -24,7 +24,7 @@ use heardof_core::{Datum, Pid, Set};
 use shown::{show_failure, show_found};
 use std::sync::Mutex;
 use std::sync::PoisonError;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The figures of one size and one value of the parameters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -217,19 +217,8 @@ pub fn check_until(
         }
         let unasked = options.n.is_none() && Some(n) != smallest;
         let budget = if unasked { Some(options.limit_unasked) } else { options.limit_asked }.map(|limit| Budget::new(limit, late));
-        let (next, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let shared = Shared {
-            machine,
-            text: &text,
-            facts: &facts,
-            options,
-            sizes: &sizes,
-            tasks: &tasks,
-            budget: budget.as_ref(),
-            depth: None,
-            next,
-            stop,
-        };
+        let shared =
+            Shared { machine, text: &text, facts: &facts, options, sizes: &sizes, tasks: &tasks, budget: budget.as_ref(), depth: None };
         let found = shared.run(progress);
         let too_large = budget.is_some() && matches!(found, Err(CheckError::TooLarge { .. }));
         if too_large || budget.is_some_and(|budget| budget.overspent()) {
@@ -286,8 +275,6 @@ struct Shared<'a> {
     budget: Option<&'a Budget<'a>>,
     /// Rounds to explore at most, whatever the text tells apart.
     depth: Option<u32>,
-    next: AtomicUsize,
-    stop: AtomicBool,
 }
 
 struct Outcome {
@@ -310,48 +297,22 @@ struct Worker<'a> {
 
 impl Shared<'_> {
     fn run(&self, progress: &(dyn Fn(Progress<'_>) + Sync)) -> Result<Vec<Outcome>, CheckError> {
-        let results: Mutex<(Vec<Outcome>, Option<CheckError>)> = Mutex::new((vec![], None));
-        std::thread::scope(|scope| {
-            for _ in 0..self.options.threads.max(1) {
-                scope.spawn(|| {
-                    let error = self.work(&results, progress).err();
-                    if let Some(error) = error {
-                        self.stop.store(true, Ordering::Relaxed);
-                        results.lock().unwrap_or_else(PoisonError::into_inner).1.get_or_insert(error);
-                    }
-                });
-            }
-        });
-        let (mut outcomes, error) = results.into_inner().unwrap_or_else(PoisonError::into_inner);
-        outcomes.sort_by_key(|o| o.task);
-        error.map_or(Ok(outcomes), Err)
-    }
-
-    fn work(
-        &self,
-        results: &Mutex<(Vec<Outcome>, Option<CheckError>)>,
-        progress: &(dyn Fn(Progress<'_>) + Sync),
-    ) -> Result<(), CheckError> {
-        let mut current: Option<(usize, Worker<'_>)> = None;
-        loop {
-            let number = self.next.fetch_add(1, Ordering::Relaxed);
-            let Some(task) = self.tasks.get(number).filter(|_| !self.stop.load(Ordering::Relaxed)) else { return Ok(()) };
+        let (done, stop) = (Mutex::new(0), AtomicBool::new(false));
+        let tasks = self.tasks.iter().enumerate().take_while(|_| !stop.load(Ordering::Relaxed));
+        let work = |kept: &mut Option<_>, (number, task): (usize, &Task)| -> Result<Option<Outcome>, CheckError> {
             let size = &self.sizes[task.size];
-            let fresh = current.as_ref().is_none_or(|(of, _)| *of != task.size);
-            if fresh {
-                current = Some((task.size, self.worker(size)?));
-            }
-            let Some((_, worker)) = &mut current else { return Ok(()) };
-            let outcome = self.one(number, task, worker, fresh)?;
-            if let Some(outcome) = outcome {
-                if self.options.hurry && !outcome.violations.is_empty() {
-                    self.stop.store(true, Ordering::Relaxed);
-                }
-                let mut results = results.lock().unwrap_or_else(PoisonError::into_inner);
-                results.0.push(outcome);
-                progress(Progress { n: size.n, done: results.0.len(), total: self.tasks.len(), found: &[] });
-            }
-        }
+            let (worker, fresh) = match kept {
+                Some((of, worker)) if *of == task.size => (worker, false),
+                _ => (&mut kept.insert((task.size, self.worker(size)?)).1, true),
+            };
+            let Some(outcome) = self.one(number, task, worker, fresh)? else { return Ok(None) };
+            stop.fetch_or(self.options.hurry && !outcome.violations.is_empty(), Ordering::Relaxed);
+            let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
+            *done += 1;
+            progress(Progress { n: size.n, done: *done, total: self.tasks.len(), found: &[] });
+            Ok(Some(outcome))
+        };
+        Ok(heardof_parallel::map(self.options.threads, tasks, || Ok(None), work)?.into_iter().flatten().collect())
     }
 
     fn worker<'b>(&'b self, size: &'b Size) -> Result<Worker<'b>, CheckError> {

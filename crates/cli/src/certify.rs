@@ -12,8 +12,8 @@ use heardof_prove::prove::Proof;
 use heardof_prove::solver::{self, Choice};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// The most seconds that the solver may take for one certificate.
 const LIMIT: u64 = 60;
@@ -94,27 +94,15 @@ impl Demanded {
 
 /// The files that are not certificates of what they should be, in the order of their names, and why. Each thread keeps a solver.
 fn rejected(files: &BTreeMap<String, String>, demanded: &Demanded, program: &Path) -> Vec<String> {
-    let jobs: Vec<(&String, &String)> = files.iter().collect();
-    let next = AtomicUsize::new(0);
-    let worker = || {
-        let solver = SolverProgram::z3(program, LIMIT);
-        let mut found = BTreeMap::new();
-        while let Some((name, text)) = jobs.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let result = match demanded.texts.get(*name) {
-                Some(condition) => check_condition(text, condition, &solver).map_err(|why| why.to_string()),
-                None => Err("no algorithm here has a condition to which a file of this name belongs".into()),
-            };
-            if let Err(why) = result {
-                found.insert((*name).clone(), why);
-            }
-        }
-        found
+    let check = |solver: &mut SolverProgram, (name, text): (&String, &String)| {
+        let result = match demanded.texts.get(name) {
+            Some(condition) => check_condition(text, condition, solver).map_err(|why| why.to_string()),
+            None => Err("no algorithm here has a condition to which a file of this name belongs".into()),
+        };
+        Ok::<_, Infallible>(result.err().map(|why| format!("{name}: {why}")))
     };
-    let found: BTreeMap<String, String> = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads(None)).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().flat_map(|w| w.join().expect("a panic is passed on")).collect()
-    });
-    found.into_iter().map(|(name, why)| format!("{name}: {why}")).collect()
+    let Ok(reasons) = heardof_parallel::map(threads(None), files, || Ok(SolverProgram::z3(program, LIMIT)), check);
+    reasons.into_iter().flatten().collect()
 }
 
 /// The file that a certificate is in.

@@ -5,7 +5,6 @@
 use crate::ground;
 use crate::prove::{Method, Proof, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
-use std::sync::Mutex;
 use std::time::Duration;
 
 /// The most that one proof may take, as far as that can be decided between two questions.
@@ -18,28 +17,20 @@ const BUDGET: Duration = Duration::from_secs(5);
 pub fn minimise(proofs: &mut [Proof], settings: &Settings) -> Result<(), SolverError> {
     let mut all = Vec::new();
     proofs.iter_mut().for_each(|proof| collect(proof, &mut all));
-    let threads = settings.threads.clamp(1, all.len().max(1));
-    let jobs = Mutex::new(all);
-    let worker = || -> Result<(), SolverError> {
-        let options = solver::Options { seed: settings.seed, limit: BUDGET, cores: true, ..solver::Options::default() };
-        let mut solver = Solver::start(&settings.solver, &options)?;
-        loop {
-            let next = jobs.lock().expect("no thread panics while it holds the lock").pop();
-            let Some(method) = next else { return Ok(()) };
-            let Method::Ground { terms, clauses, facts, .. } = method else { continue };
-            solver.reset(&options);
-            match ground::needed(&mut solver, terms, clauses, facts, BUDGET) {
-                Ok(fewer) => *facts = fewer,
-                // It has been killed. The proof stays as it is.
-                Err(SolverError::Late { .. }) => solver = Solver::start(&settings.solver, &options)?,
-                Err(error) => return Err(error),
-            }
+    let options = solver::Options { seed: settings.seed, limit: BUDGET, cores: true, ..solver::Options::default() };
+    let start = || Solver::start(&settings.solver, &options);
+    let work = |solver: &mut Solver, method: &mut Method| {
+        let Method::Ground { terms, clauses, facts, .. } = method else { return Ok(()) };
+        solver.reset(&options);
+        match ground::needed(solver, terms, clauses, facts, BUDGET) {
+            Ok(fewer) => *facts = fewer,
+            // The solver was killed. The proof stays as it is.
+            Err(SolverError::Late { .. }) => *solver = start()?,
+            Err(error) => return Err(error),
         }
+        Ok(())
     };
-    std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().try_for_each(|w| w.join().expect("a panic is passed on"))
-    })
+    heardof_parallel::map(settings.threads, all.into_iter().rev(), start, work).map(drop)
 }
 
 /// The proofs by ground formulas, those of rounds among them.

@@ -24,8 +24,6 @@ use crate::term::{Term, Terms};
 use crate::ways::Way;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
 use steps::Steps;
 
@@ -114,48 +112,25 @@ pub fn prove_each(
 ) -> Result<(), SolverError> {
     let of = |(which, problem)| longest_first(problem).into_iter().map(move |k| (which, k));
     let order: Vec<(usize, usize)> = problems.iter().enumerate().flat_map(of).collect();
-    let (steps, next): (Vec<Steps<'_>>, _) = (problems.iter().map(Steps::new).collect(), AtomicUsize::new(0));
-    let work = |tell: &Sender<Answer>| -> Result<(), SolverError> {
-        let mut solvers = start(settings)?;
-        while let Some(&(which, k)) = order.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let problem = &problems[which];
-            let proof = one(Context { problem, steps: &steps[which] }, &problem.conditions[k], settings, &mut solvers)?;
-            done(which, &proof);
-            if tell.send(Ok((which, k, proof))).is_err() {
-                // Another thread has failed.
-                break;
-            }
-        }
-        Ok(())
+    let steps: Vec<Steps<'_>> = problems.iter().map(Steps::new).collect();
+    let work = |solvers: &mut _, (which, k): (usize, usize)| {
+        let problem = &problems[which];
+        let proof = one(Context { problem, steps: &steps[which] }, &problem.conditions[k], settings, solvers)?;
+        done(which, &proof);
+        Ok((which, k, proof))
     };
-    std::thread::scope(|scope| {
-        let (tell, answers) = channel();
-        for _ in 0..settings.threads.clamp(1, order.len().max(1)) {
-            let (tell, work) = (tell.clone(), &work);
-            scope.spawn(move || {
-                if let Err(error) = work(&tell) {
-                    // Nobody listens any more if it is not the first failure.
-                    let _ = tell.send(Err(error));
-                }
-            });
-        }
-        drop(tell);
+    let start = || start(settings);
+    heardof_parallel::stream(settings.threads, order, start, work, |mut answers| {
         let mut found: Vec<BTreeMap<usize, Proof>> = vec![BTreeMap::new(); problems.len()];
         for (which, problem) in problems.iter().enumerate() {
             while found[which].len() < problem.conditions.len() {
-                // All threads have ended without it: one has panicked, which is told when they are joined.
-                let Ok(answer) = answers.recv() else { return Ok(()) };
-                let (of, k, proof) = answer?;
+                let Some((of, k, proof)) = answers.next() else { return };
                 found[of].insert(k, proof);
             }
             ended(which, std::mem::take(&mut found[which]).into_values().collect());
         }
-        Ok(())
     })
 }
-
-/// Which problem, which of its conditions, and what became of it.
-type Answer = Result<(usize, usize, Proof), SolverError>;
 
 /// What is known to take long comes first, so that no thread is left alone with it at the end.
 fn longest_first(problem: &Problem) -> Vec<usize> {

@@ -16,8 +16,7 @@ use heardof_core::spec::{Spec, SpecFn, Specified};
 use heardof_core::{Bounds, Map, System, Value, ir};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::convert::Infallible;
 
 /// What instances may be started with: for each number of processes the inputs and the parameters.
 pub struct Choices<P: Specified> {
@@ -320,27 +319,18 @@ fn campaign_of<'a>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> Tally {
-    let next = AtomicU64::new(seeds.start);
-    let total: Mutex<Tally> = Mutex::default();
-    let work = || {
-        let (judged, mut tally) = (judging(), Tally::default());
-        loop {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
-            if seed >= seeds.end || !going(seed - seeds.start) {
-                break;
-            }
-            tally.enter(judged(swarm.plan(seed)));
-        }
-        total.lock().expect("no thread panics while it holds the lock").add(tally);
-    };
     // Where the algorithm is a text, the threads run the one that is in force here.
     let in_force = InForce::here();
-    std::thread::scope(|scope| {
-        for _ in 0..threads.max(1) {
-            scope.spawn(|| in_force.during(work));
-        }
+    let Ok(tallies) = heardof_parallel::fold(threads, seeds.clone().take_while(|seed| going(seed - seeds.start)), |seeds| {
+        in_force.during(|| {
+            let (judged, mut tally) = (judging(), Tally::default());
+            seeds.for_each(|seed| tally.enter(judged(swarm.plan(seed))));
+            Ok::<_, Infallible>(tally)
+        })
     });
-    total.into_inner().expect("as above")
+    let mut total = Tally::default();
+    tallies.into_iter().for_each(|tally| total.add(tally));
+    total
 }
 
 /// The smallest plan found that still fails in the same way: fewer faults, instances, processes.

@@ -5,9 +5,8 @@
 
 use super::{Mutant, generate};
 use heardof_core::ir::Algorithm;
+use std::convert::Infallible;
 use std::ops::RangeInclusive;
-use std::sync::Mutex;
-use std::sync::PoisonError;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// How a mutant is found out.
@@ -131,27 +130,13 @@ pub fn run_matrix(algorithm: &Algorithm, options: &MatrixOptions<'_>, judge: &(d
     let wanted = |m: &Mutant| options.only.as_ref().is_none_or(|part| m.id.contains(part.as_str()));
     let mutants: Vec<Mutant> = generate(algorithm).into_iter().filter(wanted).collect();
     let total = mutants.len() * options.n.clone().count();
-    let (next, done) = (AtomicUsize::new(0), AtomicUsize::new(0));
-    let rows: Mutex<Vec<Option<Row>>> = Mutex::new(vec![None; mutants.len()]);
-    let work = || {
-        loop {
-            let k = next.fetch_add(1, Ordering::Relaxed);
-            let Some(mutant) = mutants.get(k) else { return };
-            let row = judged(mutant, options, judge, &|judgements| {
-                let done = done.fetch_add(judgements, Ordering::Relaxed) + judgements;
-                options.progress.iter().for_each(|report| report(done, total));
-            });
-            // A panic of the judge ends the run anyway: what another thread left is whole rows.
-            rows.lock().unwrap_or_else(PoisonError::into_inner)[k] = Some(row);
-        }
+    let done = AtomicUsize::new(0);
+    let report = |judgements| {
+        let done = done.fetch_add(judgements, Ordering::Relaxed) + judgements;
+        options.progress.iter().for_each(|report| report(done, total));
     };
-    std::thread::scope(|scope| {
-        (1..options.threads).for_each(|_| {
-            scope.spawn(work);
-        });
-        work();
-    });
-    let rows = rows.into_inner().unwrap_or_else(PoisonError::into_inner).into_iter().flatten().collect();
+    let work = |(): &mut (), mutant: &Mutant| Ok::<_, Infallible>(judged(mutant, options, judge, &report));
+    let Ok(rows) = heardof_parallel::map(options.threads, &mutants, || Ok(()), work);
     Matrix { algorithm: algorithm.name.clone(), n: options.n.clone(), rows }
 }
 

@@ -30,9 +30,8 @@ pub(super) fn glance(
     let never = AtomicBool::new(false);
     for depth in 1.. {
         let budget = Budget::new(GLANCE, &never);
-        let (next, stop) = (Default::default(), AtomicBool::new(false));
         let (options, sizes, tasks, budget) = (&options, sizes.as_slice(), tasks.as_slice(), &budget);
-        let shared = Shared { machine, text, facts, options, sizes, tasks, budget: Some(budget), depth: Some(depth), next, stop };
+        let shared = Shared { machine, text, facts, options, sizes, tasks, budget: Some(budget), depth: Some(depth) };
         let outcomes: Vec<Outcome> = shared.run(&|_| {}).ok().filter(|_| !budget.overspent())?;
         let ended = outcomes.iter().all(|outcome| outcome.figures.depth < depth as usize);
         let found: Vec<Violation> = outcomes.into_iter().flat_map(|outcome| outcome.violations).collect();

@@ -75,24 +75,10 @@ impl<'a> Prover<'a> {
     /// # Errors
     /// When the solver cannot be started or dies.
     pub fn judge(&self, mutants: &[Mutant], done: &(dyn Fn(usize) + Sync)) -> Result<Vec<Proved>, SolverError> {
-        let (next, finished) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        let results: Mutex<Vec<Option<Result<Proved, SolverError>>>> = Mutex::new(mutants.iter().map(|_| None).collect());
-        let work = || {
-            loop {
-                let k = next.fetch_add(1, Ordering::Relaxed);
-                let Some(mutant) = mutants.get(k) else { return };
-                let result = self.mutant(&mutant.algorithm);
-                results.lock().unwrap_or_else(PoisonError::into_inner)[k] = Some(result);
-                done(finished.fetch_add(1, Ordering::Relaxed) + 1);
-            }
-        };
-        std::thread::scope(|scope| {
-            (1..self.settings.threads.max(1)).for_each(|_| {
-                scope.spawn(work);
-            });
-            work();
-        });
-        results.into_inner().unwrap_or_else(PoisonError::into_inner).into_iter().flatten().collect()
+        let finished = AtomicUsize::new(0);
+        let work =
+            |(): &mut (), mutant: &Mutant| self.mutant(&mutant.algorithm).inspect(|_| done(finished.fetch_add(1, Ordering::Relaxed) + 1));
+        heardof_parallel::map(self.settings.threads, mutants, || Ok(()), work)
     }
 
     fn mutant(&self, mutant: &Algorithm) -> Result<Proved, SolverError> {

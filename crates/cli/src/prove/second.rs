@@ -12,7 +12,6 @@ use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::prove::{self, Method, Proof, Settings, Verdict};
 use heardof_prove::solver::Choice;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// What it is called where it is asked.
 pub const NAME: &str = "cvc5";
@@ -30,24 +29,11 @@ pub enum Opinion {
 
 /// Its opinions of the proofs, in their order. `done` hears how many conditions it has seen.
 pub fn opinions(problem: &Problem, proofs: &[Proof], settings: &Settings, done: &(dyn Fn(usize) + Sync)) -> Result<Vec<Opinion>, Failure> {
-    let next = AtomicUsize::new(0);
-    let worker = || -> Result<Vec<(usize, Opinion)>, Failure> {
-        let program = SolverProgram::cvc5(NAME, settings.timeout.as_secs().max(1));
-        let mut found = vec![];
-        loop {
-            let k = next.fetch_add(1, Ordering::Relaxed);
-            let (Some(condition), Some(proof)) = (problem.conditions.get(k), proofs.get(k)) else { return Ok(found) };
-            found.push((k, opinion(problem, condition, proof, settings, &program)?));
-            done(k + 1);
-        }
-    };
-    let mut found = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..settings.threads.clamp(1, proofs.len().max(1))).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().map(|w| w.join().expect("a panic is passed on")).collect::<Result<Vec<_>, Failure>>()
-    })?
-    .concat();
-    found.sort_by_key(|(k, _)| *k);
-    Ok(found.into_iter().map(|(_, opinion)| opinion).collect())
+    let start = || Ok(SolverProgram::cvc5(NAME, settings.timeout.as_secs().max(1)));
+    let jobs = problem.conditions.iter().zip(proofs).enumerate();
+    heardof_parallel::map(settings.threads, jobs, start, |program, (k, (condition, proof))| {
+        opinion(problem, condition, proof, settings, program).inspect(|_| done(k + 1))
+    })
 }
 
 fn opinion(
