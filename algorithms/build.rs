@@ -11,7 +11,7 @@ fn main() {
     let source = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo says where the package is")).join("src");
     let target = PathBuf::from(env::var_os("OUT_DIR").expect("cargo says where to write"));
     let mut texts = files(&source, "rs");
-    texts.retain(|(name, _)| name != "lib");
+    texts.retain(|(name, _)| name != "lib" && !source.join(name).is_dir());
     for folder in ["newcomer", "published"] {
         let mut modules = String::new();
         for (name, patch) in files(&source.join(folder), "patch") {

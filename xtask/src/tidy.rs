@@ -3,6 +3,8 @@
 //! Each rule looks at one file or manifest and returns findings; [`run`] walks the tree. A rule that cannot fail is worthless, so the
 //! tests below feed every rule a text that breaks it.
 
+mod structure;
+
 use std::fmt;
 use std::fs;
 use std::io;
@@ -131,11 +133,14 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
         let manifest = root.join("crates").join(folder).join("Cargo.toml");
         findings.extend(plants(&relative(root, &manifest), &fs::read_to_string(&manifest)?));
     }
+    let mut sources = vec![];
     for file in rust_files(root)? {
         let text = fs::read_to_string(&file)?;
         findings.extend(source(&relative(root, &file), &text));
         findings.extend(packaged(&relative(root, &file), &text));
+        sources.push((relative(root, &file), text));
     }
+    findings.extend(structure::check(&sources));
     findings.extend(documents(root));
     Ok(findings)
 }
@@ -197,9 +202,8 @@ fn plants(file: &str, manifest: &str) -> Vec<Finding> {
 /// The rules for one Rust file.
 fn source(file: &str, text: &str) -> Vec<Finding> {
     let is_test = file.contains("/tests/") || file.contains("/testdata/");
-    let is_algorithm = file.starts_with("algorithms/src/")
-        && !["lib.rs", "main.rs", "mod.rs"].iter().any(|f| file.ends_with(f))
-        && !file.contains("/bin/");
+    let is_algorithm =
+        file.starts_with("algorithms/src/") && !["lib.rs", "main.rs"].iter().any(|f| file.ends_with(f)) && !file.contains("/bin/");
     let mut findings = vec![];
     let mut report = |line: usize, what: String| findings.push(Finding { file: file.into(), line, what });
     let lines = text.lines().count();

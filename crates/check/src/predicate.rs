@@ -5,8 +5,8 @@
 //! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::interp::{Interpreted, evaluate};
 use heardof_core::ir::{Expr, Kind, Node, Op, Pat, Speaks, SpecText};
+use heardof_core::machine::interpreted::{Interpreted, evaluate};
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid, Set};

@@ -278,7 +278,6 @@ struct Shared<'a> {
 }
 
 struct Outcome {
-    task: usize,
     size: usize,
     figures: Figures,
     good_phases_seen: u64,
@@ -298,14 +297,14 @@ struct Worker<'a> {
 impl Shared<'_> {
     fn run(&self, progress: &(dyn Fn(Progress<'_>) + Sync)) -> Result<Vec<Outcome>, CheckError> {
         let (done, stop) = (Mutex::new(0), AtomicBool::new(false));
-        let tasks = self.tasks.iter().enumerate().take_while(|_| !stop.load(Ordering::Relaxed));
-        let work = |kept: &mut Option<_>, (number, task): (usize, &Task)| -> Result<Option<Outcome>, CheckError> {
+        let tasks = self.tasks.iter().take_while(|_| !stop.load(Ordering::Relaxed));
+        let work = |kept: &mut Option<_>, task: &Task| -> Result<Option<Outcome>, CheckError> {
             let size = &self.sizes[task.size];
             let (worker, fresh) = match kept {
                 Some((of, worker)) if *of == task.size => (worker, false),
                 _ => (&mut kept.insert((task.size, self.worker(size)?)).1, true),
             };
-            let Some(outcome) = self.one(number, task, worker, fresh)? else { return Ok(None) };
+            let Some(outcome) = self.one(task, worker, fresh)? else { return Ok(None) };
             stop.fetch_or(self.options.hurry && !outcome.violations.is_empty(), Ordering::Relaxed);
             let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
             *done += 1;
@@ -324,11 +323,11 @@ impl Shared<'_> {
 
     /// One first configuration. States are visited in an order that depends on what the worker saw before; which run is shown must not:
     /// one that is not `fresh` leaves what is violated to one that is.
-    fn one(&self, number: usize, task: &Task, worker: &mut Worker<'_>, fresh: bool) -> Result<Option<Outcome>, CheckError> {
+    fn one(&self, task: &Task, worker: &mut Worker<'_>, fresh: bool) -> Result<Option<Outcome>, CheckError> {
         let Worker { stepper, judge, phases } = worker;
         let a = self.machine.algorithm();
         let size = &self.sizes[task.size];
-        let again = || self.one(number, task, &mut self.worker(size)?, true);
+        let again = || self.one(task, &mut self.worker(size)?, true);
         let rounds = size.phases * a.rounds.len();
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
         let reach = Reach { rounds, depth: self.depth, states: limit_states, hurry, goals_only, budget: self.budget };
@@ -372,7 +371,7 @@ impl Shared<'_> {
             [figures.blocked, figures.dead_ends] = live.blocked;
         }
         let (due, admitted) = (explored.due, explored.admitted);
-        Ok(Some(Outcome { task: number, size: task.size, figures, good_phases_seen, due, admitted, violations }))
+        Ok(Some(Outcome { size: task.size, figures, good_phases_seen, due, admitted, violations }))
     }
 }
 

@@ -11,14 +11,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The text of an item, as an attribute wrote it, and the `#[pure]` helpers it names.
-#[derive(Clone, Debug)]
-pub struct Source {
-    /// Functions in the form of [`ir::text`].
-    pub text: &'static str,
-    /// The helpers it calls.
-    pub helpers: Vec<fn() -> Source>,
-}
+pub use crate::spec::Source;
 
 /// A [`Source`] as plain data: its text, and the texts of all helpers that it needs, each behind those that it calls.
 #[derive(Clone, Debug, Default)]
@@ -77,6 +70,17 @@ pub trait RoundTexts<P> {
     fn texts() -> Vec<RoundSource>;
 }
 
+macro_rules! round_texts {
+    () => {};
+    ($first:ident $($rest:ident)*) => {
+        impl<P: Process, $first: Round<P> + RoundText<P>, $($rest: Round<P> + RoundText<P>),*> RoundTexts<P> for ($first, $($rest,)*) {
+            fn texts() -> Vec<RoundSource> { vec![RoundSource::of::<P, $first>(), $(RoundSource::of::<P, $rest>()),*] }
+        }
+        round_texts!($($rest)*);
+    };
+}
+round_texts!(A B C D E F G H);
+
 /// A round: name, message sort, text.
 #[derive(Clone, Debug)]
 pub struct RoundSource {
@@ -91,7 +95,7 @@ pub struct RoundSource {
 }
 
 impl RoundSource {
-    pub(crate) fn of<P: Process, R: Round<P> + RoundText<P>>() -> RoundSource {
+    fn of<P: Process, R: Round<P> + RoundText<P>>() -> RoundSource {
         let name = short_name(std::any::type_name::<R>()).to_string();
         RoundSource { name, message: R::Message::sort(), source: R::source().into(), doc: R::doc().to_string() }
     }

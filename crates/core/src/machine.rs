@@ -3,21 +3,23 @@
 //! [`Native`] runs the compiled functions, [`Interpreted`] the IR. Every tool above speaks [`Machine`], so a mutant of the text can
 //! be checked like the original, and native code and text can be compared on the same inputs.
 
+mod arithmetic;
+pub mod interpreted;
+mod native;
+
+pub use interpreted::Interpreted;
+pub use native::Native;
+
 use crate::datum::Datum;
-use crate::describe::{DescribeError, Described, describe, outline};
-use crate::heard_of::{HeardOf, HeardOfData};
-use crate::ir::Algorithm;
+use crate::heard_of::HeardOfData;
+use crate::ir::{Algorithm, Speaks};
 use crate::mailbox::{Mailbox, Outbox};
-use crate::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
-use crate::spec::{Spec, SpecFn, Specified};
-use crate::system::{System, SystemData};
-use crate::value::{Value, digest};
-use crate::{Context, Phase, Pid};
+use crate::process::{Faults, Process, Progress};
+use crate::system::SystemData;
+use crate::{Phase, Pid};
 use std::cell::Cell;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-
-pub use crate::ir::interp::Interpreted;
 
 /// Why a step has no result. A stuck step is a defect of the algorithm (or of the caller, for `Sort`), never silently skipped.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -112,7 +114,7 @@ pub trait Compiled: Machine {
     fn digest_message(&self, k: usize, message: &Datum) -> Result<u64, Stuck>;
 }
 
-/// What a specification function speaks of.
+/// The arguments of a specification function.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject<'a> {
     /// One state.
@@ -129,29 +131,16 @@ pub enum Subject<'a> {
     Size(usize, &'a Datum),
 }
 
-/// The compiled algorithm `P`.
-#[derive(Debug)]
-pub struct Native<P: Process> {
-    algorithm: Algorithm,
-    specs: Vec<Spec<P>>,
-}
-
-impl<P: Described> Native<P> {
-    /// The machine of `P`.
-    pub fn new() -> Result<Self, DescribeError> {
-        Ok(Native { algorithm: describe::<P>()?, specs: P::specs() })
+impl<'a> Subject<'a> {
+    /// The arguments of a predicate in the round `now`, which begins in `state` and follows `before`. `None` if it needs others.
+    pub fn of_round(speaks: Speaks, state: Option<&'a SystemData>, before: Option<&'a HeardOfData>, now: &'a HeardOfData) -> Option<Self> {
+        match speaks {
+            Speaks::Heard => Some(Subject::Heard(now)),
+            Speaks::StateHeard => Some(Subject::StateHeard(state?, now)),
+            Speaks::HeardTwice => Some(Subject::HeardTwice(before?, now)),
+            Speaks::State | Speaks::Step | Speaks::Size => None,
+        }
     }
-}
-
-impl<P: Specified> Native<P> {
-    /// The same without the text: it runs, and nothing else is known of it.
-    pub fn without_text() -> Self {
-        Native { algorithm: outline::<P>(), specs: P::specs() }
-    }
-}
-
-fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
-    T::from_datum(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {}", T::sort())))
 }
 
 /// Runs native code; a panic of the algorithm (an underflow, say) is a result like any other.
@@ -172,128 +161,4 @@ fn guarded(run: &mut dyn FnMut()) -> Result<(), Stuck> {
             text => Stuck::Panic(text),
         }
     })
-}
-
-fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
-    let request = at.request.map(typed::<P::Request>).transpose()?;
-    let context = Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
-    Ok(context.with_coin(at.coin).with_request(request))
-}
-
-struct Sending<'a, P: Process>(&'a P, &'a Context<P::Parameters, P::Request>);
-impl<P: Process> RoundVisitor<P> for Sending<'_, P> {
-    type Output = Outbox<Datum>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Outbox<Datum> {
-        R::send(self.0, self.1).map(R::Message::to_datum)
-    }
-}
-
-fn typed_mailbox<M: Value>(mailbox: &Mailbox<Datum>) -> Result<Mailbox<M>, Stuck> {
-    let messages = mailbox.iter().map(|(q, m)| Ok((q, typed::<M>(m)?))).collect::<Result<Vec<_>, Stuck>>()?;
-    let typed: Mailbox<M> = messages.into_iter().collect();
-    Ok(match mailbox.tape() {
-        Some(tape) => typed.with_ties(tape.clone()),
-        None => typed,
-    })
-}
-
-struct Updating<'a, P: Process>(&'a mut P, &'a Mailbox<Datum>, &'a Context<P::Parameters, P::Request>);
-impl<P: Process> RoundVisitor<P> for Updating<'_, P> {
-    type Output = Result<(), Stuck>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        R::update(self.0, &typed_mailbox(self.1)?, self.2);
-        Ok(())
-    }
-}
-
-struct Asking<'a, P: Process>(&'a P, &'a Mailbox<Datum>, &'a Context<P::Parameters, P::Request>);
-impl<P: Process> RoundVisitor<P> for Asking<'_, P> {
-    type Output = Result<Progress, Stuck>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        Ok(R::ready(self.0, &typed_mailbox(self.1)?, self.2))
-    }
-}
-
-struct Digesting<'a>(&'a Datum);
-impl<P: Process> RoundVisitor<P> for Digesting<'_> {
-    type Output = Result<u64, Stuck>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        Ok(digest(&typed::<R::Message>(self.0)?))
-    }
-}
-
-impl<P: Process> Compiled for Native<P> {
-    fn digest_state(&self, state: &Datum) -> Result<u64, Stuck> {
-        Ok(digest(&typed::<P>(state)?))
-    }
-    fn digest_message(&self, k: usize, message: &Datum) -> Result<u64, Stuck> {
-        P::Rounds::visit(k, &mut Default::default(), Digesting(message))
-    }
-}
-
-impl<P: Process> Machine for Native<P> {
-    fn algorithm(&self) -> &Algorithm {
-        &self.algorithm
-    }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (input, context) = (typed(input)?, context::<P>(at)?);
-        let state = caught(|| P::init(input, &context))?;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(state.to_datum())
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        let state: P = typed(state)?;
-        caught(|| state.halted())
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        let parameters = typed(parameters)?;
-        caught(|| P::coordinator(phase, n, &parameters))
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        let parameters = typed(parameters)?;
-        caught(|| P::faults(&parameters))
-    }
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
-        let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        let outbox = caught(|| P::Rounds::visit(k, &mut Default::default(), Sending(&state, &context)))?;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(outbox)
-    }
-    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (mut state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        caught(|| P::Rounds::visit(k, &mut Default::default(), Updating(&mut state, mailbox, &context)))??;
-        at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(state.to_datum())
-    }
-    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
-        let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        caught(|| P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context)))?
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        let system = |data| System::<P>::from_data(data).ok_or_else(|| Stuck::Sort("a system of another algorithm".into()));
-        let heard = |data: &HeardOfData| {
-            HeardOf::<P>::from_data(data.clone()).ok_or_else(|| Stuck::Sort("heard-of sets of another algorithm".into()))
-        };
-        match (&self.specs[spec].run, of) {
-            (SpecFn::State(f), Subject::State(s)) => system(s).and_then(|s| caught(|| f(&s))),
-            (SpecFn::Step(f), Subject::Step(old, new)) => {
-                let (old, new) = (system(old)?, system(new)?);
-                caught(|| f(&old, &new))
-            }
-            (SpecFn::Heard(f), Subject::Heard(ho)) => heard(ho).and_then(|ho| caught(|| f(&ho))),
-            (SpecFn::StateHeard(f), Subject::StateHeard(s, ho)) => {
-                let (s, ho) = (system(s)?, heard(ho)?);
-                caught(|| f(&s, &ho))
-            }
-            (SpecFn::HeardTwice(f), Subject::HeardTwice(before, now)) => {
-                let (before, now) = (heard(before)?, heard(now)?);
-                caught(|| f(&before, &now))
-            }
-            (SpecFn::Size(f), Subject::Size(n, parameters)) => {
-                let parameters = typed(parameters)?;
-                caught(|| f(n, &parameters))
-            }
-            (_, of) => Err(Stuck::Sort(format!("`{}` does not speak of {of:?}", self.specs[spec].name))),
-        }
-    }
 }

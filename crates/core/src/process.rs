@@ -188,9 +188,6 @@ macro_rules! rounds {
                 }
             }
         }
-        impl<P: Process, $($r: Round<P> + crate::describe::RoundText<P>),*> crate::describe::RoundTexts<P> for ($($r,)*) {
-            fn texts() -> Vec<crate::describe::RoundSource> { vec![$(crate::describe::RoundSource::of::<P, $r>()),*] }
-        }
     )*};
 }
 rounds! {

@@ -1,11 +1,19 @@
 //! Specification functions as values: what `#[spec]` and `#[problem]` register.
 
-use crate::describe::Source;
 use crate::heard_of::HeardOf;
 use crate::ir::{Kind, Speaks};
 use crate::process::Process;
 use crate::system::System;
 use std::fmt;
+
+/// The text of an item, as an attribute wrote it, and the `#[pure]` helpers it names.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// Functions in the form of [`ir::text`](crate::ir::text).
+    pub text: &'static str,
+    /// The helpers it calls.
+    pub helpers: Vec<fn() -> Source>,
+}
 
 /// A registered specification function: what it is, its text and its native code.
 pub struct Spec<P: Process> {
@@ -45,7 +53,7 @@ pub type Two<A, B> = Box<dyn Fn(&A, &B) -> bool + Send + Sync>;
 /// A condition on the number of processes and the parameters.
 pub type OfSize<Q> = Box<dyn Fn(usize, &Q) -> bool + Send + Sync>;
 
-/// Native code of a specification function, by what it speaks of.
+/// Native code of a specification function. Tools call it through its methods, and tell signatures apart by [`Speaks`].
 pub enum SpecFn<P: Process> {
     /// One state.
     State(One<System<P>>),
@@ -62,6 +70,32 @@ pub enum SpecFn<P: Process> {
 }
 
 impl<P: Process> SpecFn<P> {
+    /// Its value in the state `now`, which follows `old`. `None` if it needs other arguments.
+    #[inline]
+    pub fn of_state(&self, old: Option<&System<P>>, now: &System<P>) -> Option<bool> {
+        match self {
+            SpecFn::State(f) => Some(f(now)),
+            SpecFn::Step(f) => Some(f(old?, now)),
+            _ => None,
+        }
+    }
+
+    /// Its value in the round `now`, which begins in `state` and follows `before`. `None` if it needs other arguments.
+    #[inline]
+    pub fn of_round(&self, state: Option<&System<P>>, before: Option<&HeardOf<P>>, now: &HeardOf<P>) -> Option<bool> {
+        match self {
+            SpecFn::Heard(f) => Some(f(now)),
+            SpecFn::StateHeard(f) => Some(f(state?, now)),
+            SpecFn::HeardTwice(f) => Some(f(before?, now)),
+            _ => None,
+        }
+    }
+
+    /// Its value for `n` processes. `None` if it needs other arguments.
+    pub fn of_size(&self, n: usize, parameters: &P::Parameters) -> Option<bool> {
+        if let SpecFn::Size(f) = self { Some(f(n, parameters)) } else { None }
+    }
+
     /// What the function speaks of.
     pub fn speaks(&self) -> Speaks {
         match self {

@@ -117,6 +117,7 @@
 // The attributes write paths that start with `::heardof`; this makes them work here too.
 extern crate self as heardof;
 
+pub mod language;
 pub mod prelude;
 pub mod problems;
 

@@ -2,8 +2,11 @@
 //!
 //! A problem is a trait. Its methods say where the state keeps what the problem speaks of; an algorithm gives them by
 //! `#[pure] impl Consensus for ..`. Its marked functions are the specification.
+//!
+//! `standard!(agreement(decision))` takes over a property that many problems share, for the output that the method `decision` returns.
+//! `heardof explain` prints its formula.
 
-use crate::prelude::*;
+use crate::language::*;
 
 /// Consensus: all that decide decide the same, proposed value, and in the end everybody does.
 ///
@@ -18,25 +21,13 @@ pub trait Consensus: Process {
     fn decision(&self) -> Option<&Self::Value>;
 
     /// No two processes decide differently.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() == s[j].decision()))
-    }
+    standard!(agreement(decision));
     /// What is decided was proposed.
-    #[property]
-    fn validity(s: &System<Self>) -> bool {
-        s.forall(|i| implies(s[i].decision().is_some(), s.exists(|j| s[i].decision() == Some(s.initially(j).proposal()))))
-    }
+    standard!(validity(decision, proposal));
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// Consensus with corrupted messages or Byzantine processes: all that follow the text and decide, decide the same, and what all of them
@@ -56,10 +47,7 @@ pub trait ByzantineConsensus: Process {
     fn decision(&self) -> Option<&Self::Value>;
 
     /// No two processes decide differently.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() == s[j].decision()))
-    }
+    standard!(agreement(decision));
     /// If all propose one value, no other is decided.
     #[property]
     fn unanimity(s: &System<Self>) -> bool {
@@ -67,15 +55,9 @@ pub trait ByzantineConsensus: Process {
             || s.forall(|i| implies(s[i].decision().is_some(), s[i].decision() == Some(s.initially(i).proposal())))
     }
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// k-set agreement: at most k values are decided, all of them proposed. For k = 1 it is consensus.
@@ -98,20 +80,11 @@ pub trait KSetAgreement: Process {
         s.image(|i| s[i].decision().cloned()).len() <= Self::bound(s.parameters())
     }
     /// What is decided was proposed.
-    #[property]
-    fn validity(s: &System<Self>) -> bool {
-        s.forall(|i| implies(s[i].decision().is_some(), s.exists(|j| s[i].decision() == Some(s.initially(j).proposal()))))
-    }
+    standard!(validity(decision, proposal));
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// Lattice agreement: whatever is decided is comparable with whatever else is, contains the own proposal, and contains nothing that
@@ -143,15 +116,9 @@ pub trait LatticeAgreement: Process {
         s.forall(|i| s[i].decision().is_none_or(|d| s.join(|j| s.initially(j).proposal().clone()).is_some_and(|all| d.leq(&all))))
     }
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// Atomic commit: all processes commit, or all abort, and they commit only if everybody voted for it.
@@ -165,25 +132,16 @@ pub trait AtomicCommit: Process {
     fn decision(&self) -> Option<bool>;
 
     /// No process commits if another aborts.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() == s[j].decision()))
-    }
+    standard!(agreement(decision));
     /// Commit only if everybody voted for it.
     #[property]
     fn unanimity(s: &System<Self>) -> bool {
         implies(s.exists(|i| s[i].decision() == Some(true)), s.forall(|j| s.initially(j).vote()))
     }
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// Reliable broadcast: what one process sends all deliver, or nobody does.
@@ -201,25 +159,16 @@ pub trait ReliableBroadcast: Process {
     fn delivered(&self) -> Option<&Self::Value>;
 
     /// No two processes deliver differently.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].delivered().is_some() && s[j].delivered().is_some(), s[i].delivered() == s[j].delivered()))
-    }
+    standard!(agreement(delivered));
     /// What is delivered was sent.
     #[property]
     fn integrity(s: &System<Self>) -> bool {
         s.forall(|i| s[i].delivered().is_none() || s[i].delivered() == s.initially(Self::sender(s.parameters())).message())
     }
     /// Nothing else is delivered later.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].delivered().is_some(), new[i].delivered() == old[i].delivered()))
-    }
+    standard!(irrevocability(delivered));
     /// Everybody delivers.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].delivered().is_some())
-    }
+    standard!(termination(delivered));
 }
 
 /// Reliable broadcast among Byzantine processes: all that follow the text deliver the same or nothing, and what a sender sent that follows it.
@@ -237,10 +186,7 @@ pub trait ByzantineBroadcast: Process {
     fn delivered(&self) -> Option<&Self::Value>;
 
     /// No two processes deliver differently.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].delivered().is_some() && s[j].delivered().is_some(), s[i].delivered() == s[j].delivered()))
-    }
+    standard!(agreement(delivered));
     /// If the sender follows the text, nothing but its message is delivered.
     #[property]
     fn integrity(s: &System<Self>) -> bool {
@@ -249,15 +195,9 @@ pub trait ByzantineBroadcast: Process {
         })
     }
     /// Nothing else is delivered later.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].delivered().is_some(), new[i].delivered() == old[i].delivered()))
-    }
+    standard!(irrevocability(delivered));
     /// Everybody delivers.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].delivered().is_some())
-    }
+    standard!(termination(delivered));
 }
 
 /// Approximate agreement: decisions differ by at most ε and are between what was proposed.
@@ -285,15 +225,9 @@ pub trait ApproximateAgreement: Process {
         })
     }
     /// Who decided never changes its decision.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].decision().is_some(), new[i].decision() == old[i].decision()))
-    }
+    standard!(irrevocability(decision));
     /// Everybody decides.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision().is_some())
-    }
+    standard!(termination(decision));
 }
 
 /// Leader election: all know the same leader, which is one of them.
@@ -309,23 +243,11 @@ pub trait Election: Process {
     fn leader(&self) -> Option<&Self::Identifier>;
 
     /// There are no two leaders.
-    #[property]
-    fn agreement(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| implies(s[i].leader().is_some() && s[j].leader().is_some(), s[i].leader() == s[j].leader()))
-    }
+    standard!(agreement(leader));
     /// The leader is one of the processes.
-    #[property]
-    fn validity(s: &System<Self>) -> bool {
-        s.forall(|i| implies(s[i].leader().is_some(), s.exists(|j| s[i].leader() == Some(s.initially(j).identifier()))))
-    }
+    standard!(validity(leader, identifier));
     /// Who leads goes on leading.
-    #[property]
-    fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
-        new.forall(|i| implies(old[i].leader().is_some(), new[i].leader() == old[i].leader()))
-    }
+    standard!(irrevocability(leader));
     /// Everybody knows who leads.
-    #[termination]
-    fn termination(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].leader().is_some())
-    }
+    standard!(termination(leader));
 }

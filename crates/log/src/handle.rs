@@ -8,14 +8,15 @@ mod pending;
 mod queue;
 mod requests;
 mod snapshot;
+mod state;
 mod status;
 mod strings;
 mod undo;
 
 pub use command::MAX_PROPOSAL;
 pub use error::Error;
-pub use machine::{Entry, State};
 pub use pending::Pending;
+pub use state::{Entry, State};
 pub use status::{Status, Watch};
 
 use crate::run::Admission;

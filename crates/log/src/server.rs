@@ -40,25 +40,24 @@ mod streams;
 mod transfer;
 mod versions;
 mod waiting;
+mod wake;
 
 use catch_up::CatchUp;
 use comparison::Comparison;
 use connections::{Connection, Connections, WAITING, session_of};
 use embedded::Sessions;
-pub use embedded::{Embedded, Requests};
 use events::Events;
 use handle::{Calls, Handle, ServerState};
 use heartbeats::Heartbeats;
 pub use messages::is_equal;
 pub(crate) use messages::{frame, hello, kind};
 use peers::Peers;
-pub use protocol::{Figures, Protocol, ReplicaHandle};
+pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use serving::Outgoing;
 use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
 use versions::Versions;
 use waiting::Waiting;
-pub use waiting::{Wait, Wake};
 
 use crate::batch::{Batch, MAX_COMMAND};
 use crate::directory::Directory;

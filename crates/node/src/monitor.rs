@@ -8,9 +8,9 @@
 //!   `coordinator_is_heard`".
 
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::Kind;
+use heardof_core::ir::{Kind, Speaks};
 use heardof_core::process::Rounds;
-use heardof_core::spec::{Spec, SpecFn, Specified};
+use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Value};
 use std::fmt;
 
@@ -71,7 +71,7 @@ impl<P: Specified> Monitor<P> {
                 _ => return None,
             };
             // Of the states of the others it knows nothing.
-            let speaks = matches!(spec.run, SpecFn::Heard(_) | SpecFn::HeardTwice(_));
+            let speaks = matches!(spec.run.speaks(), Speaks::Heard | Speaks::HeardTwice);
             let seen = Seen { predicate: spec.name, is_safety, rounds: 0, broken: 0, lately: 0 };
             speaks.then_some((spec, seen))
         });
@@ -102,11 +102,10 @@ impl<P: Specified> Monitor<P> {
                 Kind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|of| *of == name),
                 _ => true,
             };
-            let holds = match (&spec.run, &self.before) {
-                (SpecFn::Heard(f), _) => now.iter().any(f),
-                (SpecFn::HeardTwice(f), Some(before)) => before.iter().zip(&now).any(|(before, now)| f(before, now)),
-                _ => continue,
-            };
+            let before = |k: usize| self.before.as_ref().map(|before| &before[k]);
+            let mut values = now.iter().enumerate().filter_map(|(k, now)| spec.run.of_round(None, before(k), now));
+            let Some(first) = values.next() else { continue };
+            let holds = first || values.any(|holds| holds);
             if speaks {
                 seen.rounds += 1;
                 seen.broken += u64::from(!holds);

@@ -1,10 +1,10 @@
 //! The items that make an algorithm: its state, its process, its rounds, its specification, and what these call.
 
 use crate::items::Content;
-use crate::names::{Found, Id, Space, everything, item_of, last, name_of, path_of};
+use crate::names::{everything, item_of, last, name_of, path_of};
 use crate::types::{Scope, arguments};
-use crate::view::usual;
-use crate::world::World;
+use crate::view::{Definition, usual};
+use crate::world::{Found, Id, Space, World};
 use crate::{Read, members, typing};
 use heardof_core::Sort;
 use std::collections::BTreeSet;
@@ -30,15 +30,15 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
         found.extend(processes(state.0).into_iter().filter(|process| state_of(world, *process) == Some(*state)));
     }
     modules.iter().for_each(|m| members::check(world, *m));
-    let subjects: Vec<Subject<'_, '_>> = found.iter().filter_map(|process| Subject::new(world, *process, &named)).collect();
-    subjects.iter().for_each(typing::check);
+    let definitions: Vec<Definition<'_, '_>> = found.iter().filter_map(|process| Definition::new(world, *process, &named)).collect();
+    definitions.iter().for_each(typing::check);
     modules.iter().for_each(|m| typing::of_helpers(world, *m));
     if found.is_empty() && world.errors() == 0 {
         let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process for` it, its rounds, and a `#[spec]`";
         world.report_at(crate::Diagnostic { file: 0, ..crate::file::at(1, 1, "there is no algorithm in this file", help) });
     }
     twice(world, &found);
-    if world.errors() > 0 { vec![] } else { subjects.iter().filter_map(Subject::read).collect() }
+    if world.errors() > 0 { vec![] } else { definitions.iter().filter_map(Definition::read).collect() }
 }
 
 /// Reports two algorithms of one name.
@@ -77,25 +77,7 @@ fn state_of(world: &World<'_>, process: Id) -> Option<Id> {
     }
 }
 
-/// An algorithm that is being read.
-pub struct Subject<'w, 'l> {
-    /// Everything that was read.
-    pub world: &'w World<'l>,
-    /// The item below `#[process]`.
-    pub process: Id,
-    /// The state.
-    pub state: Id,
-    /// The values of the type parameters of the state.
-    pub args: Vec<Sort>,
-    /// The items below `#[round]`, in the order of the phase.
-    pub rounds: Vec<Id>,
-    /// The item below `#[spec(..)]`.
-    pub spec: Id,
-    /// The problems that it solves, each with the item that gives its methods.
-    pub problems: Vec<(Id, Id)>,
-}
-
-impl<'w, 'l> Subject<'w, 'l> {
+impl<'w, 'l> Definition<'w, 'l> {
     /// The algorithm of a process. `None` if something of it is missing, which is reported.
     fn new(world: &'w World<'l>, process: Id, named: &[(Id, Vec<Sort>)]) -> Option<Self> {
         let entry = world.entry(process);
@@ -118,7 +100,7 @@ impl<'w, 'l> Subject<'w, 'l> {
         let spec = specification(world, state, ty, process.0);
         let (rounds, spec) = (rounds?, spec?);
         let problems = members::problems(world, spec, state)?;
-        Some(Subject { world, process, state, args, rounds, spec, problems })
+        Some(Definition { world, process, state, args, rounds, spec, problems })
     }
 }
 

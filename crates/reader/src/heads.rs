@@ -1,11 +1,13 @@
 //! The head of a function: the types in it, and whether they are those that its trait asks for.
 
 use crate::items::Content;
-use crate::names::{item_of, last};
-use crate::types::{Scope, arguments, bare};
+use crate::names::{bare, item_of, last};
+use crate::types::{Scope, arguments};
 use crate::world::World;
 use heardof_core::Sort;
+use heardof_core::ir::Speaks;
 use heardof_core::ir::sorts::Ty;
+use heardof_syntax::valid::speaks_of;
 use syn::ext::IdentExt;
 use syn::{FnArg, ReceiverKind, ReturnType, Signature, Type};
 
@@ -121,4 +123,17 @@ pub fn named(world: &World<'_>, sig: &Signature, scope: &Scope) -> Vec<Sort> {
 
 fn is_value(ty: &Ty) -> bool {
     !matches!(ty, Ty::Context | Ty::System | Ty::HeardOf | Ty::Progress | Ty::Faults | Ty::Mailbox(_) | Ty::Outbox(_))
+}
+
+/// What a specification function speaks of.
+pub fn speaks(sig: &syn::Signature) -> Speaks {
+    let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
+    match found.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
+        ["System"] => Speaks::State,
+        ["System", "System"] => Speaks::Step,
+        ["HeardOf"] => Speaks::Heard,
+        ["System", "HeardOf"] => Speaks::StateHeard,
+        ["HeardOf", "HeardOf"] => Speaks::HeardTwice,
+        _ => Speaks::Size,
+    }
 }

@@ -67,7 +67,7 @@ const STACK: usize = 256 << 20;
 /// If `load` cannot read the file itself. Everything else is among [`Reading::errors`].
 pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> {
     std::thread::scope(|scope| {
-        let work = || world::World::read(path, load, problems);
+        let work = || world::World::read(path, load, problems, algorithm::all);
         let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work)?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })

@@ -1,12 +1,11 @@
 //! What rustc would say of names and members: traits without one of their functions, functions that no trait has, calls of what is not there.
 
-use crate::algorithm::Subject;
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{Found, Id, Space, everything, helper, item_at, item_of, last, name_of};
+use crate::names::{everything, helper, item_at, item_of, last, name_of};
 use crate::types::Scope;
-use crate::view::promised;
-use crate::world::{WORDS, World};
+use crate::view::{Definition, promised};
+use crate::world::{Found, Id, Space, WORDS, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_syntax::items::{Process, Round, Spec, bounds};
@@ -265,9 +264,9 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
 }
 
 /// Reports a round that a mark names if the phase does not have it.
-pub fn round_of(subject: &Subject<'_, '_>, path: &Path) {
-    let (world, module) = (subject.world, subject.spec.0);
-    let types = subject.rounds.iter().filter_map(|id| match &world.entry(*id).content {
+pub fn round_of(definition: &Definition<'_, '_>, path: &Path) {
+    let (world, module) = (definition.world, definition.spec.0);
+    let types = definition.rounds.iter().filter_map(|id| match &world.entry(*id).content {
         Content::Round(round) => Some((item_of(world, id.0, &round.item.self_ty), last(&round.item.self_ty))),
         _ => None,
     });

@@ -3,39 +3,11 @@
 //! Worked example: with `use heardof::prelude::*;` and an own `pub struct Set;`, `Set` is the own struct, and `Map` is the language's.
 
 use crate::items::{Content, Import};
-use crate::types::bare;
-use crate::world::{HEARDOF, World};
+use crate::world::{Found, HEARDOF, Id, Space, World};
 use heardof_syntax::lower::builtins;
 use proc_macro2::Ident;
 use syn::ext::IdentExt;
 use syn::{Path, Type};
-
-/// A number of a module and of an item in it.
-pub type Id = (usize, usize);
-
-/// What names are looked for: rustc keeps them apart.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Space {
-    /// Types, traits and modules.
-    Type,
-    /// Functions and constants.
-    Value,
-    /// Attributes and derives.
-    Attribute,
-}
-
-/// What a name means.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Found {
-    /// An item.
-    Item(Id),
-    /// A name of the language.
-    Word,
-    /// A module.
-    Module(usize),
-    /// Something of another crate.
-    Foreign,
-}
 
 /// Whether an item has a name in this space.
 fn is_in(content: &Content, name: &str, space: Space) -> bool {
@@ -182,4 +154,14 @@ pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<
     }
     let found = world.resolve(module, &path, Space::Value);
     (path, found)
+}
+
+/// The type without references and parentheses.
+pub fn bare(ty: &Type) -> &Type {
+    match ty {
+        Type::Reference(ty) => bare(&ty.elem),
+        Type::Paren(ty) => bare(&ty.elem),
+        Type::Group(ty) => bare(&ty.elem),
+        other => other,
+    }
 }

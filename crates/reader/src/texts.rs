@@ -1,29 +1,29 @@
 //! From the items of an algorithm to the data that every tool reads.
 
 use crate::Read;
-use crate::algorithm::Subject;
 use crate::diagnostic::position;
+use crate::heads::speaks;
 use crate::items::Content;
-use crate::names::{Found, Id, everything, helper, last};
+use crate::names::{everything, helper, last};
 use crate::types::arguments;
 use crate::typing::placed;
-use crate::world::{LANGUAGE, World};
+use crate::view::Definition;
+use crate::world::{Found, Id, LANGUAGE, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble};
 use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::{self, Algorithm, Boundary, Pos, Speaks};
+use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::parse::marks::Kind;
-use heardof_syntax::valid::speaks_of;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprLit, ImplItem, ItemImpl, Lit, Path};
 
-impl Subject<'_, '_> {
+impl Definition<'_, '_> {
     /// The algorithm as data, with its place.
     pub fn read(&self) -> Option<Read> {
         let module = self.world.module(self.spec.0);
@@ -102,8 +102,8 @@ impl Subject<'_, '_> {
 }
 
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
-fn assembled(subject: &Subject<'_, '_>, texts: Texts) -> Option<Algorithm> {
-    let world = subject.world;
+fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
+    let world = definition.world;
     let passages = std::iter::once(&texts.process).chain(texts.rounds.iter().map(|r| &r.source)).chain(&texts.sources);
     let passages = passages.chain(texts.specs.iter().map(|s| &s.source));
     let all: Vec<String> = passages.flat_map(|p| p.helpers.iter().chain([&p.text])).map(|t| t.to_string()).collect();
@@ -136,8 +136,8 @@ fn assembled(subject: &Subject<'_, '_>, texts: Texts) -> Option<Algorithm> {
         Some(file) => world.report_at(placed(world, file, &SortError { function: name, at, message })),
         // In the text of a problem: what does not fit is how the algorithm takes it over.
         None => {
-            if let Content::Spec(spec) = &world.entry(subject.spec).content {
-                world.report(subject.spec.0, &spec.item.self_ty, message, "look at the methods that the problem asks for");
+            if let Content::Spec(spec) = &world.entry(definition.spec).content {
+                world.report(definition.spec.0, &spec.item.self_ty, message, "look at the methods that the problem asks for");
             }
         }
     }
@@ -186,19 +186,6 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
             world.report(module, &other, "whether outputs are transferable is not read off this", "write `true` or `false`");
             None
         }
-    }
-}
-
-/// What a specification function speaks of.
-pub fn speaks(sig: &syn::Signature) -> Speaks {
-    let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
-    match found.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-        ["System"] => Speaks::State,
-        ["System", "System"] => Speaks::Step,
-        ["HeardOf"] => Speaks::Heard,
-        ["System", "HeardOf"] => Speaks::StateHeard,
-        ["HeardOf", "HeardOf"] => Speaks::HeardTwice,
-        _ => Speaks::Size,
     }
 }
 

@@ -5,8 +5,8 @@
 
 use crate::attributes::meant;
 use crate::items::Content;
-use crate::names::{Found, Id, Space, item_of, last};
-use crate::world::World;
+use crate::names::{bare, item_of, last};
+use crate::world::{Found, Id, Space, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::Ty;
@@ -67,16 +67,6 @@ pub fn arguments(path: &Path) -> Vec<&Type> {
             args.args.iter().filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None }).collect()
         }
         _ => vec![],
-    }
-}
-
-/// The type without references and parentheses.
-pub fn bare(ty: &Type) -> &Type {
-    match ty {
-        Type::Reference(ty) => bare(&ty.elem),
-        Type::Paren(ty) => bare(&ty.elem),
-        Type::Group(ty) => bare(&ty.elem),
-        other => other,
     }
 }
 

@@ -1,15 +1,13 @@
 //! What rustc would say of types: heads that do not fit their trait, and bodies that do not fit their heads.
 
-use crate::algorithm::Subject;
 use crate::diagnostic::Diagnostic;
-use crate::heads::{Head, Passing, named};
+use crate::heads::{Head, Passing, named, speaks};
 use crate::items::Content;
 use crate::members::{self, itself};
-use crate::names::{Found, Id, everything, helper};
-use crate::texts::speaks;
+use crate::names::{everything, helper};
 use crate::types::{Scope, arguments};
-use crate::view::View;
-use crate::world::World;
+use crate::view::{Definition, View};
+use crate::world::{Found, Id, World};
 use heardof_core::Sort;
 use heardof_core::ir::sorts::typing::{Signature as Scheme, Written, check as check_types};
 use heardof_core::ir::sorts::{SortError, Ty};
@@ -22,23 +20,23 @@ use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
 
 /// Checks every function of an algorithm.
-pub fn check(subject: &Subject<'_, '_>) {
-    of_process(subject);
-    for id in &subject.rounds {
-        of_round(subject, *id);
+pub fn check(definition: &Definition<'_, '_>) {
+    of_process(definition);
+    for id in &definition.rounds {
+        of_round(definition, *id);
     }
-    for (problem, methods) in &subject.problems {
-        of_methods(subject, *problem, *methods);
+    for (problem, methods) in &definition.problems {
+        of_methods(definition, *problem, *methods);
     }
-    of_specification(subject);
+    of_specification(definition);
 }
 
-fn of_specification(subject: &Subject<'_, '_>) {
-    let entry = subject.world.entry(subject.spec);
+fn of_specification(definition: &Definition<'_, '_>) {
+    let entry = definition.world.entry(definition.spec);
     let Content::Spec(spec) = &entry.content else { return };
-    let Some(view) = subject.inside(subject.spec.0, &spec.item, &spec.item.self_ty, false) else { return };
+    let Some(view) = definition.inside(definition.spec.0, &spec.item, &spec.item.self_ty, false) else { return };
     for marked in &spec.marked {
-        marked.mark.kind.rounds().iter().for_each(|round| members::round_of(subject, round));
+        marked.mark.kind.rounds().iter().for_each(|round| members::round_of(definition, round));
         let params = match speaks(&marked.sig) {
             Speaks::State => vec![Ty::System],
             Speaks::Step => vec![Ty::System, Ty::System],
@@ -49,12 +47,12 @@ fn of_specification(subject: &Subject<'_, '_>) {
         };
         let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
         let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
-        function(subject, subject.spec.0, &view, &marked.sig, Some(wanted), &marked.text);
+        function(definition, definition.spec.0, &view, &marked.sig, Some(wanted), &marked.text);
     }
     let functions = spec.item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig) } else { None });
     for text in &spec.helpers {
         if let Some(sig) = functions.clone().find(|sig| is_of(text, sig)) {
-            function(subject, subject.spec.0, &view, sig, None, text);
+            function(definition, definition.spec.0, &view, sig, None, text);
         }
     }
 }
@@ -67,7 +65,7 @@ fn is_of(text: &Lowered, sig: &Signature) -> bool {
 
 /// Checks the functions of an `impl` against what its trait asks for.
 fn of_trait(
-    subject: &Subject<'_, '_>,
+    definition: &Definition<'_, '_>,
     module: usize,
     view: &View,
     item: &ItemImpl,
@@ -77,19 +75,19 @@ fn of_trait(
     for part in &item.items {
         let ImplItem::Fn(f) = part else { continue };
         if let Some(text) = texts.iter().find(|t| is_of(t, &f.sig)) {
-            function(subject, module, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text);
+            function(definition, module, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text);
         }
     }
 }
 
-fn of_process(subject: &Subject<'_, '_>) {
-    let (world, module) = (subject.world, subject.process.0);
-    let entry = world.entry(subject.process);
+fn of_process(definition: &Definition<'_, '_>) {
+    let (world, module) = (definition.world, definition.process.0);
+    let entry = world.entry(definition.process);
     let Content::Process(p) = &entry.content else { return };
-    let Some(view) = subject.inside(module, &p.item, &p.item.self_ty, false) else { return };
+    let Some(view) = definition.inside(module, &p.item, &p.item.self_ty, false) else { return };
     let (state, parameters) = (Ty::of(&view.state), Ty::of(&view.parameters));
     let input = view.scope.own.get("Input").map_or(Ty::Unit, Ty::of);
-    of_trait(subject, module, &view, &p.item, &p.functions, &|name| {
+    of_trait(definition, module, &view, &p.item, &p.functions, &|name| {
         let (params, result) = match name {
             "init" => (vec![(Passing::Value, input.clone()), (Passing::Shared, Ty::Context)], state.clone()),
             "halted" => (vec![(Passing::Shared, state.clone())], Ty::Bool),
@@ -101,14 +99,14 @@ fn of_process(subject: &Subject<'_, '_>) {
     });
 }
 
-fn of_round(subject: &Subject<'_, '_>, id: Id) {
-    let entry = subject.world.entry(id);
+fn of_round(definition: &Definition<'_, '_>, id: Id) {
+    let entry = definition.world.entry(id);
     let Content::Round(r) = &entry.content else { return };
-    let Some(view) = arguments(&r.path).first().and_then(|state| subject.inside(id.0, &r.item, state, false)) else { return };
+    let Some(view) = arguments(&r.path).first().and_then(|state| definition.inside(id.0, &r.item, state, false)) else { return };
     let (state, message) = (Ty::of(&view.state), view.scope.own.get("Message").map_or(Ty::Unit, Ty::of));
     let mailbox = (Passing::Shared, Ty::Mailbox(Box::new(message.clone())));
     let context = (Passing::Shared, Ty::Context);
-    of_trait(subject, id.0, &view, &r.item, &r.functions, &|name| {
+    of_trait(definition, id.0, &view, &r.item, &r.functions, &|name| {
         let (params, result) = match name {
             "send" => (vec![(Passing::Shared, state.clone()), context.clone()], Ty::Outbox(Box::new(message.clone()))),
             "update" => (vec![(Passing::Changing, state.clone()), mailbox.clone(), context.clone()], Ty::Unit),
@@ -120,15 +118,15 @@ fn of_round(subject: &Subject<'_, '_>, id: Id) {
 }
 
 /// The methods of a problem: their heads are those of the trait, with the types that the `impl` names.
-fn of_methods(subject: &Subject<'_, '_>, problem: Id, methods: Id) {
-    let world = subject.world;
+fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
+    let world = definition.world;
     let (problem_entry, methods_entry) = (world.entry(problem), world.entry(methods));
     let (Content::Problem(p), Content::Methods(m)) = (&problem_entry.content, &methods_entry.content) else {
         return;
     };
-    let Some(view) = subject.inside(methods.0, &m.item, &m.item.self_ty, false) else { return };
+    let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else { return };
     let in_trait = Scope { module: problem.0, context: None, ..view.scope.clone() };
-    of_trait(subject, methods.0, &view, &m.item, &m.functions, &|name| {
+    of_trait(definition, methods.0, &view, &m.item, &m.functions, &|name| {
         let sig = p.item.items.iter().find_map(|part| match part {
             TraitItem::Fn(f) if f.sig.ident.unraw() == name => Some(&f.sig),
             _ => None,
@@ -138,8 +136,8 @@ fn of_methods(subject: &Subject<'_, '_>, problem: Id, methods: Id) {
 }
 
 /// Checks the head of a function, and its body against the head.
-fn function(subject: &Subject<'_, '_>, module: usize, view: &View, sig: &Signature, wanted: Option<Head>, text: &Lowered) {
-    let world = subject.world;
+fn function(definition: &Definition<'_, '_>, module: usize, view: &View, sig: &Signature, wanted: Option<Head>, text: &Lowered) {
+    let world = definition.world;
     let Some(head) = Head::of(world, sig, &view.scope) else { return };
     if wanted.is_some_and(|wanted| !head.is(&wanted, world, module, sig)) {
         return;
@@ -149,7 +147,7 @@ fn function(subject: &Subject<'_, '_>, module: usize, view: &View, sig: &Signatu
         state: view.state.clone(),
         parameters: view.parameters.clone(),
         request: view.request.clone(),
-        functions: methods(subject),
+        functions: methods(definition),
         generics: view.scope.bounds.clone(),
     };
     body(world, module, &head, text, &mut written);
@@ -168,11 +166,11 @@ fn body(world: &World<'_>, module: usize, head: &Head, text: &Lowered, written: 
 
 /// The methods of the algorithm's problems and the unmarked functions of its specification. Type parameters of an `impl` are open: a call sees
 /// them under the names of its own.
-fn methods(subject: &Subject<'_, '_>) -> BTreeMap<String, Scheme> {
-    let world = subject.world;
+fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
+    let world = definition.world;
     let mut out = BTreeMap::new();
     let mut add = |module: usize, item: &ItemImpl, wanted: &dyn Fn(&Signature) -> bool| {
-        let Some(view) = subject.inside(module, item, &item.self_ty, false) else { return };
+        let Some(view) = definition.inside(module, item, &item.self_ty, false) else { return };
         let generics: Vec<String> = view.scope.generics.keys().cloned().collect();
         for part in &item.items {
             let ImplItem::Fn(f) = part else { continue };
@@ -182,13 +180,13 @@ fn methods(subject: &Subject<'_, '_>) -> BTreeMap<String, Scheme> {
             }
         }
     };
-    for (_, (module, k)) in &subject.problems {
+    for (_, (module, k)) in &definition.problems {
         if let Content::Methods(m) = &world.entry((*module, *k)).content {
             add(*module, &m.item, &|_| true);
         }
     }
-    if let Content::Spec(spec) = &world.entry(subject.spec).content {
-        add(subject.spec.0, &spec.item, &|sig| spec.helpers.iter().any(|text| is_of(text, sig)));
+    if let Content::Spec(spec) = &world.entry(definition.spec).content {
+        add(definition.spec.0, &spec.item, &|sig| spec.helpers.iter().any(|text| is_of(text, sig)));
     }
     out
 }

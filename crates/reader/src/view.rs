@@ -3,11 +3,10 @@
 //! Worked example: inside `impl<W: Value> Round<X<W>> for R` the state `X<W>` has a field of sort `W`; when the algorithm is made of the
 //! texts, `W` is the first type argument of the algorithm, such as `u64`.
 
-use crate::algorithm::Subject;
 use crate::items::Content;
 use crate::names::{last, path_of};
 use crate::types::{Scope, arguments};
-use crate::world::World;
+use crate::world::{Id, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::typing::Bounds;
@@ -27,7 +26,25 @@ pub struct View {
     pub request: Sort,
 }
 
-impl Subject<'_, '_> {
+/// An algorithm that is being read.
+pub struct Definition<'w, 'l> {
+    /// Everything that was read.
+    pub world: &'w World<'l>,
+    /// The item below `#[process]`.
+    pub process: Id,
+    /// The state.
+    pub state: Id,
+    /// The values of the type parameters of the state.
+    pub args: Vec<Sort>,
+    /// The items below `#[round]`, in the order of the phase.
+    pub rounds: Vec<Id>,
+    /// The item below `#[spec(..)]`.
+    pub spec: Id,
+    /// The problems that it solves, each with the item that gives its methods.
+    pub problems: Vec<(Id, Id)>,
+}
+
+impl Definition<'_, '_> {
     /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete` for their values.
     pub fn view(&self, module: usize, generics: &Generics, state: &Type, concrete: bool) -> Option<View> {
         let mut scope = Scope { module, ..Scope::default() };

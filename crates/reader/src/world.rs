@@ -2,8 +2,7 @@
 
 use crate::file::{self, File};
 use crate::items::{Child, Content, Entry, Import, Items};
-use crate::names::{Found, Id, Space};
-use crate::{Diagnostic, Load, Reading, algorithm, brackets};
+use crate::{Diagnostic, Load, Read, Reading, brackets};
 use heardof_syntax::Errors;
 use proc_macro2::{Ident, Span};
 use quote::ToTokens;
@@ -20,6 +19,7 @@ pub const LANGUAGE: usize = usize::MAX;
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
+const OF_WORDS: usize = 3;
 
 /// What `heardof::prelude` has besides the problems.
 pub const WORDS: [&str; 33] = [
@@ -85,6 +85,33 @@ enum Home {
     Root,
 }
 
+/// A number of a module and of an item in it.
+pub type Id = (usize, usize);
+
+/// What names are looked for: rustc keeps them apart.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Space {
+    /// Types, traits and modules.
+    Type,
+    /// Functions and constants.
+    Value,
+    /// Attributes and derives.
+    Attribute,
+}
+
+/// What a name means.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Found {
+    /// An item.
+    Item(Id),
+    /// A name of the language.
+    Word,
+    /// A module.
+    Module(usize),
+    /// Something of another crate.
+    Foreign,
+}
+
 /// Everything that was read.
 pub struct World<'l> {
     load: Load<'l>,
@@ -104,8 +131,8 @@ pub struct World<'l> {
 }
 
 impl<'l> World<'l> {
-    /// Reads a file and its algorithms.
-    pub fn read(path: &Path, load: Load<'l>, problems: &str) -> io::Result<Reading> {
+    /// Reads a file, and passes its root module to `algorithms`.
+    pub fn read(path: &Path, load: Load<'l>, problems: &str, algorithms: fn(&World<'_>, usize) -> Vec<Read>) -> io::Result<Reading> {
         let world = World {
             load,
             files: RefCell::default(),
@@ -122,7 +149,7 @@ impl<'l> World<'l> {
         let root = world.file(path, bytes, None);
         // Errors inside of functions leave everything else as it is; others would only be repeated.
         let inside: usize = (0..world.len()).map(|m| world.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>()).sum();
-        let algorithms = if world.errors() == inside { algorithm::all(&world, root) } else { vec![] };
+        let algorithms = if world.errors() == inside { algorithms(&world, root) } else { vec![] };
         let mut errors = world.errors.into_inner();
         errors.sort();
         errors.dedup();
@@ -134,14 +161,16 @@ impl<'l> World<'l> {
     fn language(&self, problems: &str) {
         let ident = |name: &str| Ident::new(name, Span::call_site());
         let words = WORDS.iter().map(|name| Rc::new(Entry { name: Some(ident(name)), content: Content::Word })).collect();
-        let import = Import { path: vec![ident("crate"), ident("problems")], name: None };
-        let prelude = Items { entries: words, imports: vec![import], ..Items::default() };
+        let words = Items { entries: words, ..Items::default() };
+        let imports = ["language", "problems"].map(|name| Import { path: vec![ident("crate"), ident(name)], name: None });
+        let prelude = Items { imports: imports.into(), ..Items::default() };
         let mut errors = Errors::default();
         let problems = syn::parse_file(problems).map(|file| Items::read(file.items, &mut errors)).unwrap_or_default();
-        for (items, home) in [(Items::default(), Home::Root), (prelude, Home::Inside(HEARDOF)), (problems, Home::Inside(HEARDOF))] {
+        let inside = [prelude, problems, words].map(|items| (items, Home::Inside(HEARDOF)));
+        for (items, home) in [(Items::default(), Home::Root)].into_iter().chain(inside) {
             self.add(Module { file: LANGUAGE, items, home, folder: PathBuf::new(), is_folder: false, children: RefCell::default() });
         }
-        let children = [("prelude", PRELUDE), ("problems", PROBLEMS)].map(|(name, k)| (name.to_string(), Some(k)));
+        let children = [("prelude", PRELUDE), ("problems", PROBLEMS), ("language", OF_WORDS)].map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
     }
 

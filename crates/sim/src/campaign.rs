@@ -12,7 +12,7 @@ use heardof_core::describe::{Described, describe};
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::process::{Process, State};
 use heardof_core::program::InForce;
-use heardof_core::spec::{Spec, SpecFn, Specified};
+use heardof_core::spec::{Spec, Specified};
 use heardof_core::{Bounds, Map, System, Value, ir};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -45,7 +45,7 @@ impl<P: Specified> Choices<P> {
             let inputs: Vec<P::Input> = P::Input::sort().enumerate(&bounds).iter().filter_map(P::Input::from_datum).collect();
             let parameters = P::Parameters::sort().enumerate(&bounds);
             let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();
-            parameters.retain(|q| resilience.iter().all(|spec| !matches!(&spec.run, SpecFn::Size(holds) if !is_true(|| holds(n, q)))));
+            parameters.retain(|q| resilience.iter().all(|spec| is_true(|| spec.run.of_size(n, q).unwrap_or(true))));
             parameters.retain(|q| !inputs.is_empty() && (initial.is_empty() || some_inputs(&initial, n, &inputs, q).is_some()));
             if !parameters.is_empty() {
                 of_size.insert(n, (inputs, parameters));
@@ -83,7 +83,7 @@ impl<P: Specified> Choices<P> {
 /// Whether the inputs of all processes satisfy `#[initial]`.
 fn may_begin<P: Specified>(initial: &[Spec<P>], inputs: &[P::Input], parameters: &P::Parameters) -> bool {
     let first = || System::start(first(inputs, parameters), parameters.clone());
-    initial.iter().all(|spec| !matches!(&spec.run, SpecFn::State(holds) if !is_true(|| holds(&first()))))
+    initial.iter().all(|spec| is_true(|| spec.run.of_state(None, &first()).unwrap_or(true)))
 }
 
 /// Inputs of n processes that satisfy `#[initial]`, always the same. Equal ones come first: among many processes they are never drawn.

@@ -2,9 +2,9 @@
 
 use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::Kind;
+use heardof_core::ir::{Kind, Speaks};
 use heardof_core::process::Rounds;
-use heardof_core::spec::{Spec, SpecFn, Specified};
+use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Sort, Value};
 
 /// Whether an algorithm never comes to an end: none of its outputs is ever there for good.
@@ -78,13 +78,8 @@ fn good<P: Specified>(
                     Kind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|round| round == name),
                     _ => false,
                 };
-                let holds = match &spec.run {
-                    SpecFn::Heard(f) => is_true(|| f(&ho)),
-                    SpecFn::HeardTwice(f) => is_true(|| f(&ho, &ho)),
-                    // It speaks of the states, of which one knows nothing here.
-                    SpecFn::StateHeard(_) => false,
-                    _ => true,
-                };
+                // The states are unknown here, so a predicate that needs them counts as false.
+                let holds = is_true(|| spec.run.of_round(None, Some(&ho), &ho).unwrap_or(spec.run.speaks() != Speaks::StateHeard));
                 if speaks && !holds {
                     return Err(spec.name.to_string());
                 }

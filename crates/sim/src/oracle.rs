@@ -16,10 +16,10 @@ use crate::planted::{Bug, planted};
 use crate::task::is_true;
 use heardof_core::describe::{Described, describe};
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::Kind;
 use heardof_core::ir::transfer::of_outputs;
+use heardof_core::ir::{Kind, Speaks};
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds, State};
-use heardof_core::spec::{Spec, SpecFn, Specified};
+use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
 use heardof_core::value::digest_bytes;
 use heardof_core::{Context, HeardOf, Mailbox, Outbox, Phase, Pid, System, Value};
@@ -172,7 +172,7 @@ impl<P: Specified> Oracle<P> {
             state
         };
         let system = System::start(Pid::all(n).zip(inputs).map(first).collect(), parameters.clone());
-        let relates = self.properties.iter().any(|property| matches!(property.run, SpecFn::Step(_)));
+        let relates = self.properties.iter().any(|property| property.run.speaks() == Speaks::Step);
         Run {
             oracle: self,
             recordings,
@@ -267,12 +267,8 @@ impl<P: Specified> Run<'_, P> {
 
     /// Whether a predicate holds of the round that was heard last.
     fn holds(&self, predicate: &Spec<P>) -> bool {
-        is_true(|| match (&predicate.run, &self.heard) {
-            (SpecFn::Heard(f), [Some(now), _]) => f(now),
-            (SpecFn::StateHeard(f), [Some(now), _]) => f(&self.system, now),
-            (SpecFn::HeardTwice(f), [Some(now), Some(before)]) => f(before, now),
-            _ => true,
-        })
+        let [Some(now), before] = &self.heard else { return true };
+        is_true(|| predicate.run.of_round(Some(&self.system), before.as_ref(), now).unwrap_or(true))
     }
 
     fn predicates(&mut self, round: usize) {

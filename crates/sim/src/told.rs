@@ -2,8 +2,9 @@
 
 use crate::oracle::Oracle;
 use crate::task::{Task, is_true};
+use heardof_core::ir::Speaks;
 use heardof_core::process::Process;
-use heardof_core::spec::{SpecFn, Specified};
+use heardof_core::spec::Specified;
 use heardof_core::{Context, Phase, Pid, Set, System};
 use heardof_node::InstanceId;
 
@@ -18,11 +19,8 @@ pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>) -> Vec<(Instance
         let at = |states: &[P]| System::at(states.to_vec(), first.clone(), 0, parameters.clone(), Pid::all(n).collect());
         let (mut states, mut knows) = (first.clone(), vec![false; n]);
         let mut fails = |old: Option<&System<P>>, now: &System<P>| {
-            let fails = oracle.told.iter().filter(|property| match (&property.run, old) {
-                (SpecFn::State(holds), None) => !is_true(|| holds(now)),
-                (SpecFn::Step(holds), Some(old)) => !is_true(|| holds(old, now)),
-                _ => false,
-            });
+            let asked = oracle.told.iter().filter(|property| (property.run.speaks() == Speaks::Step) == old.is_some());
+            let fails = asked.filter(|property| !is_true(|| property.run.of_state(old, now).unwrap_or(true)));
             broken.extend(fails.map(|property| (instance, property.name)));
         };
         for (_, p, outputs) in told.iter().filter(|told| told.0 == instance) {

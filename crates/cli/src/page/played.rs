@@ -5,7 +5,7 @@ use super::tell::{Given, Part, Teller, asks, texts};
 use heardof_check::fault::size;
 use heardof_core::datum::Datum;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Kind, Speaks};
+use heardof_core::ir::{Algorithm, Kind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
@@ -194,12 +194,7 @@ impl Play<'_> {
     /// Whether the predicates of every round allow this one.
     fn allowed(&self, system: &SystemData, heard: &HeardOfData) -> Result<bool, Stuck> {
         for (k, spec) in self.machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == Kind::Safety) {
-            let of = match (spec.speaks, &self.earlier) {
-                (Speaks::Heard, _) => Subject::Heard(heard),
-                (Speaks::StateHeard, _) => Subject::StateHeard(system, heard),
-                (Speaks::HeardTwice, Some(earlier)) => Subject::HeardTwice(earlier, heard),
-                _ => continue,
-            };
+            let Some(of) = Subject::of_round(spec.speaks, Some(system), self.earlier.as_ref(), heard) else { continue };
             if !self.machine.holds(k, of)? {
                 return Ok(false);
             }

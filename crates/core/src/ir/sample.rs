@@ -5,7 +5,7 @@ use super::{Algorithm, Field, Round, Sort};
 
 /// State `P { x: V, vote: Option<V>, seen: Set<Pid>, log: Map<Phase, V>, kind: Kind }` with `V = u64`, messages `(V, Option<Phase>)`,
 /// parameters `Q { f: usize, first: Pid }`, requests `bool`; a method `vote_of(self)` and a helper `half(n)`.
-pub(super) fn algorithm() -> Algorithm {
+pub(crate) fn algorithm() -> Algorithm {
     of_values(Sort::Word("u64"))
 }
 

@@ -1,8 +1,7 @@
 //! A program on untyped values, as checker and replay use it.
 
 use super::format::Format;
-use super::process::{Given, Surroundings, TextProcess};
-use super::run::Step;
+use super::step::{Given, Step, Surroundings, TextProcess};
 use super::subject::{HeardIn, Snapshot, Subjects};
 use super::{AnyValue, Program};
 use crate::datum::Datum;

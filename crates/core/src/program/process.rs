@@ -5,7 +5,7 @@
 //! after the other. A thread that is started inside gets the program by [`InForce`]. Where there is none the first question panics and says so; and
 //! what compiled types say by constants is no constant here, so that code that reads one for a text does not compile.
 
-use super::run::Step;
+use super::step::{Given, Step, Surroundings, TextInput, TextParameters, TextProcess, TextRequest};
 use super::subject::{HeardIn, Snapshot, Subjects};
 use super::{AnyValue, Program};
 use crate::datum::{Datum, Sort, interned};
@@ -15,7 +15,7 @@ use crate::machine::Stuck;
 use crate::process::{Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State};
 use crate::spec::{Spec, SpecFn, Specified};
 use crate::value::{DecodeError, Value};
-use crate::{Context, Mailbox, Outbox, Phase, Pid, Pool};
+use crate::{Mailbox, Outbox, Phase, Pid, Pool};
 use std::any::Any;
 use std::cell::Cell;
 
@@ -127,26 +127,12 @@ impl Value for AnyValue {
     }
 }
 
-/// What an instance is given: see the names for `WHAT`.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Given<const WHAT: usize>(pub(super) AnyValue);
-
-/// The parameters of an instance.
-pub type TextParameters = Given<0>;
-/// What the application asks of a process.
-pub type TextRequest = Given<1>;
-/// What a process starts with.
-pub type TextInput = Given<2>;
-
 impl TextInput {
     /// An input for a number, for load: different ones for different numbers, as far as the type has enough.
     pub fn drawn(number: u64) -> TextInput {
         Given(program().input.drawn(number))
     }
 }
-
-/// What a process of a text sees.
-pub(super) type Surroundings = Context<TextParameters, TextRequest>;
 
 impl<const WHAT: usize> Given<WHAT> {
     #[inline]
@@ -178,10 +164,6 @@ impl<const WHAT: usize> Value for Given<WHAT> {
         Self::format().decode(input).map(Given)
     }
 }
-
-/// The state of a process of the text in force.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct TextProcess(pub(super) AnyValue);
 
 impl TextProcess {
     /// A digest of the output fields.

@@ -1,8 +1,7 @@
 //! What specification functions speak of, borrowed from where it is.
 
 use super::code::Domain;
-use super::process::TextProcess;
-use super::run::{Step, wrong};
+use super::step::{Step, TextProcess, wrong};
 use super::value::AnyValue;
 use crate::heard_of::HeardOfData;
 use crate::machine::of_process;

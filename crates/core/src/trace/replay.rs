@@ -12,7 +12,7 @@
 use super::{End, Trace};
 use crate::datum::{Datum, Sort};
 use crate::heard_of::HeardOfData;
-use crate::ir::{Algorithm, Kind, Speaks};
+use crate::ir::{Algorithm, Kind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
 use crate::spec::Specified;
 use crate::system::SystemData;
@@ -423,11 +423,8 @@ impl<'a> Run<'a> {
         let all_known = self.traces.iter().all(Option::is_some);
         let specs = &self.machine.algorithm().specs;
         for (spec, report) in self.safety.iter().zip(&mut self.report.predicates) {
-            let subject = match (specs[*spec].speaks, &self.before) {
-                (Speaks::Heard, _) => Subject::Heard(&now),
-                (Speaks::StateHeard, _) if all_known => Subject::StateHeard(system, &now),
-                (Speaks::HeardTwice, Some(before)) => Subject::HeardTwice(before, &now),
-                _ => continue,
+            let Some(subject) = Subject::of_round(specs[*spec].speaks, all_known.then_some(system), self.before.as_ref(), &now) else {
+                continue;
             };
             report.checked += 1;
             if !self.machine.holds(*spec, subject)? {

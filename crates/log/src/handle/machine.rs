@@ -2,70 +2,19 @@
 
 use super::command::{Record, RecordKind};
 use super::requests::Requests;
-use super::snapshot::{Reading, Snapshot};
+use super::snapshot::{Head, Proposer, Reading, Snapshot};
+use super::state::{Entry, State};
 use super::undo::Undo;
 use crate::{Config, Error};
 use crate::{Event, SnapshotReader, SnapshotWriter, StateMachine};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use std::any::Any;
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// What is replicated. All replicas execute the same commands in the same order, so [`apply`](State::apply) must depend on nothing but its
-/// arguments: no clock, no random numbers, no map with an order of its own.
-///
-/// The state is cloned for snapshots while commands go on. For a large state take maps of which a clone is cheap, such as those of the crate `imbl`.
-pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// What changes the state.
-    type Command: Serialize + DeserializeOwned;
-    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the command keeps it.
-    type Answer: Send + 'static;
-
-    /// The newest version of the commands that this program understands. A replica that finds a newer one in the log ends with an error; it must
-    /// not guess. See [`Config::propose_as`].
-    const VERSION: u16 = 1;
-
-    /// Executes a command.
-    fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
-}
-
-/// What the log knows of a command.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Entry {
-    /// The clock of the leader when it proposed the command, since 1970; never earlier than that of the command before. The same on all replicas.
-    pub time: Duration,
-    /// The [version](State::VERSION) as which the command was proposed.
-    pub version: u16,
-}
-
 /// After so long without a command a run of a program is forgotten, in milliseconds.
 const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
-
-/// What is known of the commands of one run of a program.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Proposer {
-    /// The number of the last part that was executed.
-    pub(crate) last: u64,
-    /// When that was.
-    time: u64,
-    /// The parts of a command whose last one is still to come.
-    parts: Vec<u8>,
-}
-
-/// What is replicated besides the state of the program.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Head {
-    pub(crate) time: u64,
-    /// How many commands have panicked.
-    pub(crate) panicked: u64,
-    pub(crate) proposers: BTreeMap<u64, Proposer>,
-    /// When proposers were last looked through.
-    looked: u64,
-}
 
 /// The state machine that the replica executes.
 pub(crate) struct Machine<S: State> {

@@ -1,9 +1,9 @@
 //! A snapshot is written and read in pieces: no replica has all its bytes in memory.
 
-use super::machine::Head;
 use crate::State;
 use crate::{SnapshotReader, TakePiece};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::JoinHandle;
@@ -95,4 +95,26 @@ impl Read for Arrived {
         self.at += count;
         Ok(count)
     }
+}
+
+/// What is replicated besides the state of the program.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Head {
+    pub(crate) time: u64,
+    /// How many commands have panicked.
+    pub(crate) panicked: u64,
+    pub(crate) proposers: BTreeMap<u64, Proposer>,
+    /// When proposers were last looked through.
+    pub(super) looked: u64,
+}
+
+/// What is known of the commands of one run of a program.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Proposer {
+    /// The number of the last part that was executed.
+    pub(crate) last: u64,
+    /// When that was.
+    pub(super) time: u64,
+    /// The parts of a command whose last one is still to come.
+    pub(super) parts: Vec<u8>,
 }

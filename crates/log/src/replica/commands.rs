@@ -8,7 +8,7 @@
 //! A command stays in `records` until it is applied, so that it can be sent again: a leader may stop, and a proposal may lose its slot to another one.
 //! Every replica executes only the next command of a session, so a command that is sent twice is executed once.
 
-use super::retry::Retry;
+use super::retry::{CommandId, Retry};
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
 use crate::machine::StateMachine;
@@ -41,14 +41,6 @@ pub(super) struct Commands {
     /// No command is forwarded: the replica is about to take the state of another one, which would not contain the answers.
     pub(super) on_hold: bool,
     pub(super) retry: Retry,
-}
-
-/// Which command of an own client.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct CommandId {
-    session: u32,
-    /// Its number there.
-    number: u32,
 }
 
 impl fmt::Debug for Commands {

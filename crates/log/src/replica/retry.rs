@@ -4,7 +4,6 @@
 //! oldest command. If that has not moved for long, all commands are sent again, through another replica: the leader may be out of reach.
 
 use super::Replica;
-use super::commands::CommandId;
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
@@ -59,4 +58,12 @@ impl<S: StateMachine> Replica<S> {
             (retry.oldest, retry.since, retry.timeouts) = (oldest, now, if is_lost { 2 * timeouts } else { timeouts / 2 });
         }
     }
+}
+
+/// Which command of an own client.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct CommandId {
+    pub(super) session: u32,
+    /// Its number there.
+    pub(super) number: u32,
 }

@@ -4,8 +4,7 @@
 
 use super::connections::Connections;
 use super::messages::{FOLLOW, frame, kind};
-use super::serving::free;
-use super::transfer::StateReceiver;
+use super::transfer::{SILENT, StateReceiver, free};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
@@ -17,8 +16,6 @@ use heardof_net::{ClientId, Clients};
 const ASK_AGAIN: u64 = 100_000_000;
 /// How often a replica that waits for a snapshot asks whether it is written, in nanoseconds.
 const WRITTEN: u64 = 10_000_000;
-/// After so long without a part the same replica is called anew, and then another one, in nanoseconds.
-pub(super) const SILENT: u64 = 1_000_000_000;
 /// So long after its start a replica does without an answer to the question whether it is behind.
 const CAUGHT_UP: u64 = 300_000_000;
 /// So long after the start of a replica it does not write its state on its disk: it may be about to take that of another one.

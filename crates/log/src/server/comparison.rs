@@ -2,7 +2,7 @@
 //!
 //! Without such a majority no state is known to be the right one, so the replicas warn and go on.
 
-use super::serving::free;
+use super::transfer::free;
 use super::{Protocol, Server};
 use crate::{Event, StateMachine, problem};
 use heardof_net::NetError;

@@ -2,8 +2,6 @@
 //!
 //! The place of a connection is the session of its client in the log: the next client in the same place goes on counting its commands.
 
-use super::messages::HELLO;
-use super::peers::Peers;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
 use heardof_net::{ClientId, Clients};
@@ -32,17 +30,6 @@ pub(super) enum Connection<C> {
     Called,
 }
 
-impl<C: Default> Connection<C> {
-    /// What a new connection is, by its first bytes; `next`: the number of the next command in its session. `None`: a replica that does not show a certificate where it has to.
-    pub(super) fn identified(&self, bytes: &[u8], peers: &Peers, next: u32) -> Option<Connection<C>> {
-        if bytes.first() != Some(&HELLO) {
-            return Some(Connection::Client(C::default(), Flow::new(next)));
-        }
-        let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
-        is_welcome.then(|| Connection::Caller { is_trusted: peers.secret.is_empty() })
-    }
-}
-
 /// What a client has under way.
 #[derive(Clone, Copy)]
 pub(super) struct Flow {
@@ -61,7 +48,7 @@ pub(super) struct Flow {
 }
 
 impl Flow {
-    fn new(first: u32) -> Flow {
+    pub(super) fn new(first: u32) -> Flow {
         Flow { first, open: 0, length: UNKNOWN, served_at: 0, is_held: false, waits: false }
     }
 

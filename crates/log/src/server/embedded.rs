@@ -8,33 +8,11 @@
 
 use super::connections::{Flow, session_of};
 use super::handle::{Calls, Handle, ServerState};
-use super::{Protocol, ReplicaHandle, Server};
+use super::{Embedded, Protocol, ReplicaHandle, Requests, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::replica::Answered;
-use heardof_net::{ClientId, Clients, Waker};
-
-/// A program that has a replica in itself.
-pub trait Embedded {
-    /// The replica takes commands from now on, and `waker` makes it look for them. Called again when the replicas have changed: then it has forgotten
-    /// the commands that are not executed, and the program submits them again.
-    fn begin(&mut self, waker: Waker);
-    /// Submits requests of this kind, as many as there is [room](ReplicaHandle::room) for. Returns whether there are more.
-    fn submit(&mut self, kind: Requests, replica: &mut dyn ReplicaHandle) -> bool;
-    /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
-    fn ends(&self) -> bool {
-        false
-    }
-}
-
-/// Requests of a program. Those of one kind are executed in order, and do not wait for the other kind.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Requests {
-    /// Commands of any kind.
-    Commands,
-    /// Those that [change nothing](StateMachine::is_read).
-    Reads,
-}
+use heardof_net::{ClientId, Clients};
 
 /// A session of the program in the log.
 struct Session {

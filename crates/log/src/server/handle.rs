@@ -2,8 +2,8 @@
 
 use super::connections::{Connections, Flow, WAITING, session_of};
 use super::versions::Versions;
-use super::waiting::{Waiting, Wake};
-use super::{Figures, ReplicaHandle};
+use super::waiting::Waiting;
+use super::{Figures, ReplicaHandle, Wake};
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
 use crate::frozen::in_memory;

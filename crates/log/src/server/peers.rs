@@ -2,8 +2,8 @@
 //!
 //! Each replica calls the others at their addresses for clients, and sends requests over the connections that it has opened. Answers are believed only there.
 
-use super::connections::Connection;
-use super::messages::{FOLLOW, frame, hello, is_equal, kind};
+use super::connections::{Connection, Flow};
+use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};
 use super::startup::PeerState;
 use super::versions::VERSION;
 use super::{Protocol, Server};
@@ -267,5 +267,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.send_heartbeat(to, link, clients);
         }
         self.peers.list[to].link
+    }
+}
+
+impl<C: Default> Connection<C> {
+    /// What a new connection is, by its first bytes; `next`: the number of the next command in its session. `None`: a replica that does not show a certificate where it has to.
+    pub(super) fn identified(&self, bytes: &[u8], peers: &Peers, next: u32) -> Option<Connection<C>> {
+        if bytes.first() != Some(&HELLO) {
+            return Some(Connection::Client(C::default(), Flow::new(next)));
+        }
+        let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
+        is_welcome.then(|| Connection::Caller { is_trusted: peers.secret.is_empty() })
     }
 }

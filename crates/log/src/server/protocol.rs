@@ -1,8 +1,9 @@
 //! What a server needs of a protocol, and what the protocol may ask of the server.
 
-use super::{Embedded, Wait, Wake};
 use crate::progress::Health;
+use heardof_net::Waker;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 /// A protocol of clients.
 pub trait Protocol {
@@ -94,4 +95,46 @@ pub trait ReplicaHandle {
     fn unblock(&mut self, _client: u64, _why: Wake) -> bool {
         false
     }
+}
+
+/// What a client waits for.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Wait<'a> {
+    /// Its names; none: the client waits for its answers that are under way.
+    pub names: Vec<&'a [u8]>,
+    /// For how long the client waits; `None`: for ever.
+    pub time: Option<Duration>,
+}
+
+/// Why a client is woken.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Wake {
+    /// What it waits for may be there.
+    Ready,
+    /// Its time is over.
+    Over,
+    /// Another client has ended its waiting.
+    Refused,
+}
+
+/// A program that has a replica in itself.
+pub trait Embedded {
+    /// The replica takes commands from now on, and `waker` makes it look for them. Called again when the replicas have changed: then it has forgotten
+    /// the commands that are not executed, and the program submits them again.
+    fn begin(&mut self, waker: Waker);
+    /// Submits requests of this kind, as many as there is [room](ReplicaHandle::room) for. Returns whether there are more.
+    fn submit(&mut self, kind: Requests, replica: &mut dyn ReplicaHandle) -> bool;
+    /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
+    fn ends(&self) -> bool {
+        false
+    }
+}
+
+/// Requests of a program. Those of one kind are executed in order, and do not wait for the other kind.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Requests {
+    /// Commands of any kind.
+    Commands,
+    /// Those that [change nothing](StateMachine::is_read).
+    Reads,
 }

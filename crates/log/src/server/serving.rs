@@ -8,6 +8,7 @@
 
 use super::messages::{frame, kind};
 use super::streams::Streams;
+use super::transfer::free;
 use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::frozen::Shared;
@@ -141,12 +142,5 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
         self.replica.retain_for(state_bytes, self.outgoing.is_there());
-    }
-}
-
-/// Gives memory back in a thread: that takes long if there is much of it.
-pub(super) fn free<T: Send + 'static>(what: Option<T>) {
-    if let Some(what) = what {
-        std::thread::spawn(move || drop(what));
     }
 }

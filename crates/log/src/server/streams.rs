@@ -1,8 +1,6 @@
 //! The state for a replica that is behind, while it is written: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
 
-use super::catch_up::SILENT;
-use super::serving::free;
-use super::transfer::{StateSender, StateSource};
+use super::transfer::{SILENT, StateSender, StateSource, free};
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
 use heardof_net::{ClientId, Clients};

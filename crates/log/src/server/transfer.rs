@@ -20,6 +20,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
 use std::thread::JoinHandle;
 
+/// After so long without a part the same replica is called anew, and then another one, in nanoseconds.
+pub(super) const SILENT: u64 = 1_000_000_000;
 /// About how many bytes of parts go from one thread to another at once.
 const PIECE: usize = 512 << 10;
 /// How many pieces are written ahead.
@@ -285,6 +287,13 @@ impl StateReceiver {
         drop(self.pieces);
         let (head, reader, digest) = self.reads.join().ok()??;
         (digest == self.digest).then_some((head, reader))
+    }
+}
+
+/// Gives memory back in a thread: that takes long if there is much of it.
+pub(super) fn free<T: Send + 'static>(what: Option<T>) {
+    if let Some(what) = what {
+        std::thread::spawn(move || drop(what));
     }
 }
 

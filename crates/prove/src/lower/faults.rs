@@ -15,30 +15,10 @@
 
 use super::eval::{Eval, trouble};
 use super::symbols::{Declared, Symbols};
-use super::value::{Mailbox, Value};
+use super::value::{Faults, Mailbox, Value};
 use super::world::{Fact, Lowered, Place, World};
-use crate::term::{Fun, Role, Sort, Term};
+use crate::term::{Role, Sort, Term};
 use heardof_core::ir::{Pos, Round};
-use std::collections::BTreeMap;
-
-/// Which faults there may be, and what the text calls their number.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Faults {
-    Benign,
-    /// At most so many of the messages that a process hears are altered.
-    Value(Term),
-    /// At most so many processes are faulty.
-    Byzantine(Term),
-}
-
-/// The symbols of faults, declared when they are first spoken of.
-#[derive(Default)]
-pub(super) struct Corruption {
-    altered: BTreeMap<usize, Fun>,
-    faulty: Option<Fun>,
-    /// By the round, and the copy of the state before it.
-    forged: BTreeMap<(String, usize), Symbols>,
-}
 
 /// The faults of the algorithm: one model for all n and parameters, so its text chooses by no condition.
 pub(super) fn of(world: &mut World<'_>) -> Lowered<Faults> {

@@ -4,8 +4,7 @@
 //! is a new number `q` with `k·q ≤ a < k·(q + 1)`; that nothing passes 2^64 is an assumption, not a condition.
 
 use super::eval::{Eval, trouble};
-use super::faults::Faults;
-use super::value::{Value, at_most, equal, less};
+use super::value::{Faults, Value, at_most, equal, less};
 use super::world::{Fact, Lowered};
 use crate::origin::Origin;
 use crate::planted::{Bug, planted};

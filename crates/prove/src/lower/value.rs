@@ -36,7 +36,7 @@ pub(super) enum Value {
     },
     Mailbox(Mailbox),
     /// What `faults` gives.
-    Faults(super::faults::Faults),
+    Faults(Faults),
     Context,
     System(usize),
     Heard(usize),
@@ -314,4 +314,14 @@ pub(super) fn at_most(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
     }
     let above = less(terms, b, a)?;
     Ok(terms.not(above))
+}
+
+/// Which faults there may be, and what the text calls their number.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Faults {
+    Benign,
+    /// At most so many of the messages that a process hears are altered.
+    Value(Term),
+    /// At most so many processes are faulty.
+    Byzantine(Term),
 }

@@ -7,9 +7,8 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
-use super::faults::{Corruption, Faults};
 use super::symbols::{Declared, Symbols};
-use super::value::{Fit, Mailbox, Value};
+use super::value::{Faults, Fit, Mailbox, Value};
 use crate::origin::Origin;
 use crate::planted::{Bug, planted};
 use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
@@ -305,4 +304,13 @@ fn shapes(algorithm: &Algorithm) -> BTreeMap<String, Shape> {
         shapes.insert("Self".into(), shape);
     }
     shapes
+}
+
+/// The symbols of faults, declared when they are first spoken of.
+#[derive(Default)]
+pub(super) struct Corruption {
+    pub(super) altered: BTreeMap<usize, Fun>,
+    pub(super) faulty: Option<Fun>,
+    /// By the round, and the copy of the state before it.
+    pub(super) forged: BTreeMap<(String, usize), Symbols>,
 }

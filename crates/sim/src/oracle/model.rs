@@ -14,7 +14,7 @@ use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::lockstep::{Choice, step};
 use heardof_core::process::{Faults, Process};
-use heardof_core::spec::{Spec, SpecFn, Specified};
+use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, System, Value};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -46,11 +46,7 @@ impl<P: Specified> Oracle<P> {
     /// Adds the properties that do not hold of a state, and of the step that led to it.
     pub(super) fn properties_of(&self, old: Option<&System<P>>, now: &System<P>, broken: &mut Vec<(&'static str, usize)>) {
         for property in &self.properties {
-            let holds = is_true(|| match (&property.run, old) {
-                (SpecFn::State(holds), _) => holds(now),
-                (SpecFn::Step(holds), Some(old)) => holds(old, now),
-                _ => true,
-            });
+            let holds = is_true(|| property.run.of_state(old, now).unwrap_or(true));
             if !holds && broken.iter().all(|(name, _)| *name != property.name) {
                 broken.push((property.name, now.round()));
             }
@@ -108,10 +104,5 @@ fn heard_of<P: Process>(system: &System<P>, choice: &Choice<P>) -> HeardOf<P> {
 }
 
 fn allows<P: Process>(predicate: &Spec<P>, system: &System<P>, before: Option<&HeardOf<P>>, heard: &HeardOf<P>) -> bool {
-    match (&predicate.run, before) {
-        (SpecFn::Heard(holds), _) => holds(heard),
-        (SpecFn::StateHeard(holds), _) => holds(system, heard),
-        (SpecFn::HeardTwice(holds), Some(before)) => holds(before, heard),
-        _ => true,
-    }
+    predicate.run.of_round(Some(system), before, heard).unwrap_or(true)
 }

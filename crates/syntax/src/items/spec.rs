@@ -2,7 +2,7 @@
 //! algorithms take over. Marked functions are formulas; unmarked ones are helpers of the block, or methods that an algorithm gives by
 //! `#[pure] impl Consensus for ..`.
 
-use super::{Read, wrong_item};
+use super::{Read, standard, wrong_item};
 use crate::errors::Errors;
 use crate::lower::{self, Item as Place, Lowered, Rules, Sibling};
 use crate::parse::attrs::{NoCfg, doc, take_native};
@@ -162,6 +162,7 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         wrong_item("problem", &item, PROBLEM, errors);
         return Err(Box::new(item));
     };
+    standard::expand(&mut item, errors);
     NoCfg(errors).visit_item_trait(&item);
     if take_native(&mut item.attrs, errors).is_some() {
         errors.add(&item.ident, "a problem is never native", "write `#[native(\"why\")]` on single functions of it");

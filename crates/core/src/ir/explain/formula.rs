@@ -7,8 +7,6 @@
 //! and the result is `|mb_p| > 2n/3`.
 
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
-use super::methods::quantifier;
-use super::steps::{Case, pattern};
 use crate::ir::{Algorithm, Expr, Node, Op, Pat};
 
 /// How strongly a formula binds, weakest first.
@@ -367,3 +365,48 @@ fn is_round(e: &Expr) -> bool {
 fn is_cardinality(e: &Expr) -> bool {
     matches!(&e.node, Node::Method(name, ..) if matches!(name.as_str(), "len" | "count" | "min_len"))
 }
+
+/// `head: body`, broken behind the colon.
+pub(super) fn quantifier(head: impl Into<String>, body: Doc) -> Formula {
+    (Level::Any, group(vec![text(format!("{}:", head.into())), Doc::Line, body]))
+}
+
+/// The names that a pattern binds, in order.
+pub(super) fn bound(p: &Pat, out: &mut Vec<String>) {
+    match p {
+        Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
+        Pat::Bind(name) => out.push(name.clone()),
+        Pat::At(name, p) => {
+            out.push(name.clone());
+            bound(p, out);
+        }
+        Pat::Tuple(ps) => ps.iter().for_each(|p| bound(p, out)),
+        // Every alternative binds the same names.
+        Pat::Or(ps) => ps.iter().take(1).for_each(|p| bound(p, out)),
+        Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, p)| bound(p, out)),
+    }
+}
+
+/// A pattern; `Some` is not printed, `None` is ⊥.
+pub(super) fn pattern(p: &Pat) -> String {
+    let list = |ps: Vec<String>| ps.join(", ");
+    match p {
+        Pat::Wild => "_".into(),
+        Pat::Bind(name) => name.clone(),
+        Pat::At(name, p) => format!("{name} = {}", pattern(p)),
+        Pat::Nat(k) => k.to_string(),
+        Pat::Bool(b) => b.to_string(),
+        Pat::Tuple(ps) => format!("⟨{}⟩", list(ps.iter().map(pattern).collect())),
+        Pat::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
+            ("None", _) => "⊥".into(),
+            ("Some", [(_, p)]) => pattern(p),
+            (_, []) => name.rsplit("::").next().unwrap_or(name).into(),
+            _ => format!("{}({})", name.rsplit("::").next().unwrap_or(name), list(fields.iter().map(|(_, p)| pattern(p)).collect())),
+        },
+        Pat::Struct(name, fields) => format!("{name}{{{}}}", list(fields.iter().map(|(f, p)| format!("{f}: {}", pattern(p))).collect())),
+        Pat::Or(ps) => ps.iter().map(pattern).collect::<Vec<_>>().join(" or "),
+    }
+}
+
+/// A case of a conditional: its condition (`None`: always), the notation behind it, and what is done.
+pub(super) type Case<'n, 'e> = (Option<Doc>, Notation<'n>, &'e Expr);

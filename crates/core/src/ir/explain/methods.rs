@@ -1,17 +1,11 @@
 //! Calls as formulas: quantifiers, cardinalities, sets, options, and what a mailbox is asked.
 
-use super::formula::{Formula, Level, Meaning, Notation, applied, atom};
+use super::formula::{Formula, Level, Meaning, Notation, applied, atom, bound, pattern, quantifier};
 use super::layout::{Doc, cat, enclosed, group, text};
-use super::steps::pattern;
-use crate::ir::{Expr, Lambda, Node, Pat};
+use crate::ir::{Expr, Lambda, Node};
 
 /// Bodies of at most so many nodes are printed where they are called; larger ones are defined once.
 const INLINE: usize = 6;
-
-/// `head: body`, broken behind the colon.
-pub(super) fn quantifier(head: impl Into<String>, body: Doc) -> Formula {
-    (Level::Any, group(vec![text(format!("{}:", head.into())), Doc::Line, body]))
-}
 
 /// A quantifier directly inside a quantifier stays on its line: `∃v: ∃t ≤ φ:`.
 fn leads_to_quantifier(l: &Lambda) -> bool {
@@ -314,21 +308,5 @@ impl Notation<'_> {
             ("unwrap_or" | "or", [other]) => or_else(text(value.clone()), self.at(other, Level::Any)),
             _ => return None,
         })
-    }
-}
-
-/// The names that a pattern binds, in order.
-pub(super) fn bound(p: &Pat, out: &mut Vec<String>) {
-    match p {
-        Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
-        Pat::Bind(name) => out.push(name.clone()),
-        Pat::At(name, p) => {
-            out.push(name.clone());
-            bound(p, out);
-        }
-        Pat::Tuple(ps) => ps.iter().for_each(|p| bound(p, out)),
-        // Every alternative binds the same names.
-        Pat::Or(ps) => ps.iter().take(1).for_each(|p| bound(p, out)),
-        Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, p)| bound(p, out)),
     }
 }

@@ -7,7 +7,7 @@
 //!     x_p := v
 //! ```
 
-use super::formula::{Level, Meaning, Notation, operands};
+use super::formula::{Case, Level, Meaning, Notation, bound, operands, pattern};
 use super::layout::{Doc, cat, group, infix, separated, text, words};
 use super::{INDENT, WIDTH};
 use crate::ir::{Arm, Expr, Function, Lambda, Node, Op, Pat};
@@ -29,30 +29,6 @@ impl Page {
     }
     pub(super) fn blank(&mut self) {
         self.out.push('\n');
-    }
-}
-
-/// A case of a conditional: its condition (`None`: always), the notation behind it, and what is done.
-pub(super) type Case<'n, 'e> = (Option<Doc>, Notation<'n>, &'e Expr);
-
-/// A pattern; `Some` is not printed, `None` is ⊥.
-pub(super) fn pattern(p: &Pat) -> String {
-    let list = |ps: Vec<String>| ps.join(", ");
-    match p {
-        Pat::Wild => "_".into(),
-        Pat::Bind(name) => name.clone(),
-        Pat::At(name, p) => format!("{name} = {}", pattern(p)),
-        Pat::Nat(k) => k.to_string(),
-        Pat::Bool(b) => b.to_string(),
-        Pat::Tuple(ps) => format!("⟨{}⟩", list(ps.iter().map(pattern).collect())),
-        Pat::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-            ("None", _) => "⊥".into(),
-            ("Some", [(_, p)]) => pattern(p),
-            (_, []) => name.rsplit("::").next().unwrap_or(name).into(),
-            _ => format!("{}({})", name.rsplit("::").next().unwrap_or(name), list(fields.iter().map(|(_, p)| pattern(p)).collect())),
-        },
-        Pat::Struct(name, fields) => format!("{name}{{{}}}", list(fields.iter().map(|(f, p)| format!("{f}: {}", pattern(p))).collect())),
-        Pat::Or(ps) => ps.iter().map(pattern).collect::<Vec<_>>().join(" or "),
     }
 }
 
@@ -155,7 +131,7 @@ impl<'a> Notation<'a> {
     fn received(&self, p: &Pat, name: &str, args: &[Expr]) -> Option<(Vec<Doc>, Names)> {
         let said = |what: String, p: &Pat| {
             let mut names = vec![];
-            super::methods::bound(p, &mut names);
+            bound(p, &mut names);
             (vec![words(&what)], names.into_iter().map(|n| (n.clone(), Meaning::Term(n))).collect::<Names>())
         };
         let shown = pattern(p);
@@ -276,7 +252,7 @@ impl<'a> Notation<'a> {
             Node::Let(p, value) => {
                 page.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
                 let mut names = vec![];
-                super::methods::bound(p, &mut names);
+                bound(p, &mut names);
                 self.scope.extend(names.into_iter().map(|n| (n.clone(), Meaning::Term(n))));
             }
             Node::Set(place, value) => page.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)])),

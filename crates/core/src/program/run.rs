@@ -9,8 +9,8 @@ mod patterns;
 mod quantified;
 
 use super::code::{Change, Code, Method, Place, Register, Root, Send, Slot, Target, Who};
-use super::process::Surroundings;
 use super::resolve::Routine;
+use super::step::{Step, Surroundings, wrong};
 use super::subject::Subjects;
 use super::value::{AnyValue, Bare};
 use super::{Program, answer};
@@ -21,14 +21,6 @@ use std::cell::Cell;
 use std::cmp::Ordering;
 use std::rc::Rc;
 use std::sync::Arc;
-
-/// Boxed, because most steps are not stuck and every result has room for it.
-pub(super) type Step<T> = Result<T, Box<Stuck>>;
-
-#[cold]
-pub(super) fn wrong<T>(what: impl Into<String>) -> Step<T> {
-    Err(Box::new(Stuck::Sort(what.into())))
-}
 
 /// The memory of a step, used again by the next one of this thread.
 #[derive(Default)]

@@ -20,10 +20,12 @@ mod machine;
 mod process;
 mod resolve;
 mod run;
+mod step;
 mod subject;
 mod value;
 
-pub use process::{Given, InForce, TextInput, TextParameters, TextProcess, TextRequest, TextRound, TextRounds};
+pub use process::{InForce, TextRound, TextRounds};
+pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};
 pub use value::AnyValue;
 
 use crate::ir::sorts::SortError;
@@ -32,10 +34,10 @@ use crate::process::{Faults, Progress};
 use crate::value::digest_bytes;
 use crate::{Mailbox, Outbox, Phase, Pid};
 use format::Format;
-use process::Surroundings;
 use resolve::{Binding, Param, Resolver, Routine};
-use run::{Frame, Sight, Step, wrong};
+use run::{Frame, Sight};
 use std::sync::atomic::{AtomicU64, Ordering};
+use step::{Step, Surroundings, wrong};
 use subject::Subjects;
 
 /// An algorithm that runs without having been compiled.

@@ -6,6 +6,7 @@ mod pure;
 mod round;
 mod shape;
 mod spec;
+mod standard;
 mod state;
 
 pub use process::{Process, TypeParameter, bounds, process};

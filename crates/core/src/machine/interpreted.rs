@@ -12,10 +12,10 @@ mod mutated;
 mod tests;
 mod words;
 
-use super::sorts::SortError;
-use super::{Algorithm, Expr, Function, Lambda, Node, Op, Pat, widths};
 use crate::datum::{Datum, Sort, leak_names};
 use crate::heard_of::HeardOfData;
+use crate::ir::sorts::SortError;
+use crate::ir::{Algorithm, Expr, Function, Lambda, Node, Op, Pat, widths};
 use crate::machine::{Machine, Moment, Stuck, Subject};
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Progress};

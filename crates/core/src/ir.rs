@@ -2,7 +2,7 @@
 //!
 //! The attributes `#[process]`, `#[round]`, `#[spec]`, `#[problem]` and `#[pure]` write, next to the untouched Rust item, the same
 //! item as text in the form of [`text`]. [`describe`](crate::describe()) parses these texts, infers sorts ([`sorts`]) and returns one
-//! [`Algorithm`]. Its readers are the interpreter ([`interp`]), the mutation generator, the checker's analysis of the text, the
+//! [`Algorithm`]. Its readers are the interpreter ([`Interpreted`](crate::Interpreted)), the mutation generator, the checker's analysis of the text, the
 //! printer in the papers' notation ([`explain`]) and the prover.
 //!
 //! The IR is plain data: `Eq`, `Hash`, and what [`text::print`] prints parses back to the same tree.
@@ -21,9 +21,8 @@
 
 mod bare;
 pub mod explain;
-pub mod interp;
 #[cfg(test)]
-mod sample;
+pub(crate) mod sample;
 pub mod sorts;
 pub mod text;
 pub mod transfer;
@@ -417,3 +416,7 @@ impl Expr {
         Expr { node, at: Pos::default() }
     }
 }
+
+#[deprecated(note = "moved to `machine::interpreted`")]
+#[doc(hidden)]
+pub use crate::machine::interpreted as interp;

@@ -1,0 +1,33 @@
+//! What a step of a program is given, and its result.
+
+use super::value::AnyValue;
+use crate::Context;
+use crate::machine::Stuck;
+
+/// The state of a process of the text in force.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct TextProcess(pub(super) AnyValue);
+
+/// What an instance is given: see the names for `WHAT`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Given<const WHAT: usize>(pub(super) AnyValue);
+
+/// The parameters of an instance.
+pub type TextParameters = Given<0>;
+
+/// What the application asks of a process.
+pub type TextRequest = Given<1>;
+
+/// What a process starts with.
+pub type TextInput = Given<2>;
+
+/// What a process of a text sees.
+pub(super) type Surroundings = Context<TextParameters, TextRequest>;
+
+/// Boxed, because most steps are not stuck and every result has room for it.
+pub(super) type Step<T> = Result<T, Box<Stuck>>;
+
+#[cold]
+pub(super) fn wrong<T>(what: impl Into<String>) -> Step<T> {
+    Err(Box::new(Stuck::Sort(what.into())))
+}

@@ -1,0 +1,62 @@
+//! Wakes the clients that wait, as for `BLPOP`, and notes those that begin to.
+
+use super::connections::{Connection, Connections};
+use super::handle::{Calls, Handle, ServerState};
+use super::{Protocol, Server, Wake};
+use crate::machine::StateMachine;
+use heardof_net::{ClientId, Clients};
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Wakes the clients for which there may be something, and those whose time is over. Returns whether any of them tries.
+    pub(super) fn wake_waiting(&mut self) -> bool {
+        let appeared = self.replica.appeared(!self.waiting.clients.is_empty());
+        self.waiting.next.extend_from_slice(&appeared);
+        self.waiting.recent = appeared;
+        let (ready, over) = (self.waiting.ready(), self.waiting.over(self.now));
+        over.iter().for_each(|client| self.wake(*client, Wake::Over));
+        ready.iter().for_each(|client| self.wake(*client, Wake::Ready));
+        !ready.is_empty()
+    }
+
+    pub(super) fn wake(&mut self, client: ClientId, why: Wake) {
+        let Server { replica, protocol, me, disk, waiting, versions, heartbeats, .. } = self;
+        let state = ServerState::of(replica, versions, disk.as_ref(), &self.connections, &heartbeats.health);
+        let Connections { all, out, .. } = &mut self.connections;
+        let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
+        let mut handle = Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        protocol.wake(connection, why, &mut handle);
+        let Calls { said, .. } = handle.calls;
+        if !said.is_empty() {
+            out.push((client, said));
+        }
+        waiting.turned.push(client);
+    }
+
+    /// Notes which clients have begun to wait. Clients that have stopped waiting are read from again.
+    pub(super) fn update_waiting(&mut self, clients: &mut Clients) {
+        let mut begins = false;
+        for client in std::mem::take(&mut self.waiting.turned) {
+            let Some(Connection::Client(connection, flow)) = self.connections.all.get_mut(&client) else { continue };
+            match self.protocol.waits(connection) {
+                Some(wait) => {
+                    (flow.waits, begins) = (true, true);
+                    // It waits for no answer, and for nothing that could appear.
+                    self.versions.awaited |= wait.names.is_empty() && flow.open == 0;
+                    self.waiting.put(client, &wait, self.now);
+                }
+                // It tries, or has all it wanted.
+                None if flow.open > 0 => {}
+                None => {
+                    flow.waits = false;
+                    self.waiting.remove(client);
+                    clients.listen(client);
+                }
+            }
+        }
+        if begins {
+            let appeared = self.replica.appeared(true);
+            self.waiting.next.extend(appeared);
+        }
+        self.waiting.recent.clear();
+    }
+}
