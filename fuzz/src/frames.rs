@@ -15,7 +15,7 @@ use heardof_core::process::Process;
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Phase, Pid};
 use heardof_node::storage::Entry;
-use heardof_node::wire::{self, Header, Kind, Section};
+use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{App, Config, Counters, InstanceId, Join, NoApp, Node, Output, Timing};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -140,7 +140,7 @@ fn step(what: u8, sender: u8, bytes: &[u8]) -> Vec<u8> {
     [&[what, sender][..], &(bytes.len() as u16).to_le_bytes(), bytes].concat()
 }
 
-fn section(kind: Kind, instance: u64, count: u16, round: u64, payload: &[u8]) -> Vec<u8> {
+fn section(kind: SectionKind, instance: u64, count: u16, round: u64, payload: &[u8]) -> Vec<u8> {
     let mut out = vec![];
     wire::put_section(&mut out, &Section { kind, instance, count, round, payload });
     out
@@ -148,7 +148,7 @@ fn section(kind: Kind, instance: u64, count: u16, round: u64, payload: &[u8]) ->
 
 /// Runs that go as they should, and some that do not.
 pub fn seeds() -> Vec<(&'static str, Vec<u8>)> {
-    let message = |round, payload: &[u8]| section(Kind::Message, 0, 1, round, payload);
+    let message = |round, payload: &[u8]| section(SectionKind::Message, 0, 1, round, payload);
     let proposal = step(3, 0, &[]);
     let estimate = encoded(&(5u64, None::<Phase>));
     let paxos = [vec![0], proposal.clone(), step(0, 1, &message(0, &estimate)), step(0, 1, &message(2, &[])), step(0, 2, &message(2, &[]))];
@@ -157,10 +157,13 @@ pub fn seeds() -> Vec<(&'static str, Vec<u8>)> {
     };
     let third = votes(2, &|_| encoded(&5u64), 4);
     let coins = votes(4, &|round| if round % 2 == 0 { encoded(&true) } else { encoded(&Some(true)) }, 6);
-    let many = section(Kind::Message, 0, 12, 0, &encoded(&5u64));
-    let far =
-        [section(Kind::Message, 1, 2, 70, &encoded(&5u64)), section(Kind::Message, 1, 1, 1 << 60, &[]), section(Kind::Pull, 1, 1, 3, &[])];
-    let told = section(Kind::Decision, 0, 1, 1, &[&[0][..], &encoded(&5u64), &encoded(&Some(5u64))].concat());
+    let many = section(SectionKind::Message, 0, 12, 0, &encoded(&5u64));
+    let far = [
+        section(SectionKind::Message, 1, 2, 70, &encoded(&5u64)),
+        section(SectionKind::Message, 1, 1, 1 << 60, &[]),
+        section(SectionKind::Pull, 1, 1, 3, &[]),
+    ];
+    let told = section(SectionKind::Decision, 0, 1, 1, &[&[0][..], &encoded(&5u64), &encoded(&Some(5u64))].concat());
     vec![
         ("paxos", paxos.concat()),
         ("paxos-durable", [vec![PARK], paxos[1..].concat(), step(2, 0, &[0; 99])].concat()),
@@ -168,12 +171,12 @@ pub fn seeds() -> Vec<(&'static str, Vec<u8>)> {
         ("one-third-durable", [vec![2 | PARK], proposal.clone(), third].concat()),
         (
             "ben-or",
-            [vec![4 | PARK], proposal.clone(), coins.clone(), step(2, 0, &[0; 120]), step(0, 1, &section(Kind::Pull, 0, 1, 0, &[]))]
+            [vec![4 | PARK], proposal.clone(), coins.clone(), step(2, 0, &[0; 120]), step(0, 1, &section(SectionKind::Pull, 0, 1, 0, &[]))]
                 .concat(),
         ),
         ("byzantine-ben-or", [vec![6], proposal.clone(), coins].concat()),
         ("many", [vec![2], step(0, 1, &many), step(0, 2, &far.concat()), step(2, 0, &[0; 200])].concat()),
-        ("told", [vec![2 | PARK], proposal, step(0, 1, &told), step(0, 2, &section(Kind::Ask, 0, 1, 9, &[]))].concat()),
+        ("told", [vec![2 | PARK], proposal, step(0, 1, &told), step(0, 2, &section(SectionKind::Ask, 0, 1, 9, &[]))].concat()),
         ("raw", [vec![0], step(1, 1, &wire::hello(&header(1), b"hello"))].concat()),
     ]
 }

@@ -152,9 +152,9 @@ fn connect(address: SocketAddr) -> Result<TcpStream, String> {
 impl Program {
     fn options(self, me: usize, addresses: &[SocketAddr]) -> [String; 6] {
         let list = |part: &[SocketAddr]| part.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
-        let (peers, doors) = addresses.split_at(REPLICAS);
+        let (peers, client_addresses) = addresses.split_at(REPLICAS);
         let id = me + usize::from(self == Program::Peer);
-        ["--id".into(), id.to_string(), "--peers".into(), list(peers), "--clients".into(), list(doors)]
+        ["--id".into(), id.to_string(), "--peers".into(), list(peers), "--clients".into(), list(client_addresses)]
     }
 
     /// The `k`th command, and how long the answer is.

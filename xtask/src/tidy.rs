@@ -131,7 +131,7 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
         "../fuzz",
     ]) {
         let manifest = root.join("crates").join(folder).join("Cargo.toml");
-        findings.extend(plants(&relative(root, &manifest), &fs::read_to_string(&manifest)?));
+        findings.extend(injects(&relative(root, &manifest), &fs::read_to_string(&manifest)?));
     }
     let mut sources = vec![];
     for file in rust_files(root)? {
@@ -192,11 +192,11 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
     findings
 }
 
-/// Planted bugs are for the crate that hunts them: Cargo gives a crate every feature that anybody in a build wants of it.
-fn plants(file: &str, manifest: &str) -> Vec<Finding> {
+/// Injected bugs are for the crate that hunts them: Cargo gives a crate every feature that anybody in a build wants of it.
+fn injects(file: &str, manifest: &str) -> Vec<Finding> {
     let wants = |line: &str| line.contains("\"canaries\"") || line.contains("heardof-node/canaries");
     let wanting = manifest.lines().enumerate().filter(|(_, line)| wants(line) && !file.starts_with("crates/canaries/"));
-    wanting.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "only `crates/canaries` plants bugs".into() }).collect()
+    wanting.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "only `crates/canaries` injects bugs".into() }).collect()
 }
 
 /// The rules for one Rust file.
@@ -290,7 +290,7 @@ mod tests {
         assert!(documents(Path::new("no such folder")).iter().any(|f| f.file == "LICENSE-MIT"));
         assert!(!source("crates/core/src/long.rs", &"\n".repeat(MODULE_LINES + 1)).is_empty());
         assert!(!packaged("crates/cli/src/a.rs", "include_str!(\"../../heardof/src/problems.rs\")").is_empty());
-        assert!(!plants("crates/sim/Cargo.toml", "heardof-node = { workspace = true, features = [\"canaries\"] }").is_empty());
+        assert!(!injects("crates/sim/Cargo.toml", "heardof-node = { workspace = true, features = [\"canaries\"] }").is_empty());
         assert!(!arrows("crates/core/Cargo.toml", "[dependencies]\nserde = \"1\"", &[]).is_empty());
         assert!(!arrows("crates/check/Cargo.toml", "[dependencies]\nheardof-node.workspace = true", &["heardof-core"]).is_empty());
     }

@@ -20,7 +20,7 @@ use crate::dice::Dice;
 use heardof_core::ir::Algorithm;
 use heardof_core::{Bounds, Machine, Pid};
 use heardof_prove::condition::Problem;
-use heardof_prove::term::{Fun, Node, Term, Terms};
+use heardof_prove::term::{Fun, Term, TermNode, Terms};
 use relation::Relation;
 use scene::Scene;
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ fn symbols(terms: &Terms, of: &[Term]) -> BTreeSet<Fun> {
     let (mut seen, mut out, mut open) = (BTreeSet::new(), BTreeSet::new(), of.to_vec());
     while let Some(t) = open.pop() {
         if seen.insert(t) {
-            if let Node::App(fun, _) = terms.node(t) {
+            if let TermNode::App(fun, _) = terms.node(t) {
                 out.insert(*fun);
             }
             open.extend(terms.children(t));

@@ -1,4 +1,4 @@
-//! A short campaign: the tools agree on some random texts, and one with a planted disagreement is found and made short.
+//! A short campaign: the tools agree on some random texts, and one with an injected disagreement is found and made short.
 
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Figures, Judge};

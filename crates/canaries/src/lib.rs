@@ -5,7 +5,7 @@
 //! without: [`of_kind`].
 //!
 //! ```text
-//!     Canary ──► planted in the node, or a wrong text ──► campaign, seed by seed ──► Found: in how many seeds, and how
+//!     Canary ──► injected in the node, or a wrong text ──► campaign, seed by seed ──► Found: in how many seeds, and how
 //! ```
 
 pub mod texts;
@@ -13,8 +13,8 @@ pub mod texts;
 use heardof_algorithms::{LastVoting, OneThirdRule, UniformVoting, newcomer, published};
 use heardof_core::describe::Described;
 use heardof_core::trace::algorithm_name;
-use heardof_node::planted::{Bug, plant};
-use heardof_sim::{Choices, Kind, Swarm, Tally, What, campaign};
+use heardof_node::injected_bug::{Bug, inject};
+use heardof_sim::{Choices, FaultKind, Swarm, Tally, What, campaign};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use texts::{Tosses, UniformVotingKeepsVote};
@@ -54,7 +54,7 @@ pub struct Canary {
     pub says: &'static str,
     /// What runs.
     pub algorithm: Algorithm,
-    /// What is planted in the node. `None`: nothing is, or the text is wrong.
+    /// What is injected in the node. `None`: nothing is, or the text is wrong.
     bug: Option<Bug>,
     /// How many instances a run has.
     slots: u64,
@@ -79,7 +79,7 @@ impl Canary {
         let slots = Swarm::default().slots;
         Canary { name: "nothing", says: "No run may fail.", algorithm: Algorithm::of::<P>(), bug: None, slots, is_belief: false }
     }
-    fn planted(bug: Bug) -> Canary {
+    fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
         // A time-out that is too short is so for all instances, and whoever never decides takes long.
         let slots = if bug == Bug::TimeoutFixed { 1 } else { right.slots };
@@ -90,10 +90,10 @@ impl Canary {
         Canary { name, says, slots: 50, ..Canary::nothing::<P>() }
     }
 
-    /// Runs the first seeds until it was found often enough. One hunt at a time: what is planted is in every node of the program.
+    /// Runs the first seeds until it was found often enough. One hunt at a time: what is injected is in every node of the program.
     pub fn hunt(&self, swarm: &Swarm, seeds: u64, enough: u64, threads: usize) -> Found {
         let mut found = Found::default();
-        plant(self.bug);
+        inject(self.bug);
         while found.seeds < seeds && found.runs < enough {
             let some = found.seeds..seeds.min(found.seeds + AT_ONCE);
             let tally = (self.algorithm.simulate)(Swarm { slots: self.slots, ..swarm.clone() }, some, threads);
@@ -101,7 +101,7 @@ impl Canary {
             found.runs += if self.is_belief { tally.outside } else { tally.failed_runs };
             tally.failed.iter().for_each(|(what, runs)| *found.by.entry(*what).or_default() += runs);
         }
-        plant(None);
+        inject(None);
         found
     }
 }
@@ -130,7 +130,7 @@ pub fn canaries() -> Vec<Canary> {
         Canary::text::<published::LastVotingForgetsTimestamp<u64>>("timestamp-lost", "Who adopts a proposal does not note in which phase."),
         Canary::text::<UniformVotingKeepsVote<u64>>("vote-stays", "The vote of the last phase is not reset."),
     ];
-    Bug::ALL.iter().map(|bug| Canary::planted(*bug)).chain(texts).collect()
+    Bug::ALL.iter().map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
 
 /// The right algorithms that they are shown with.
@@ -147,17 +147,17 @@ pub fn right() -> Vec<Canary> {
 #[derive(Clone, Debug)]
 pub struct OfKind {
     /// The kind.
-    pub kind: Kind,
+    pub kind: FaultKind,
     /// What it finds.
     pub canary: Canary,
     /// What happens besides, with the kind and without.
-    pub besides: &'static [Kind],
+    pub besides: &'static [FaultKind],
 }
 
 impl OfKind {
     /// Looks for it until it is found often enough, and then in as many seeds without this kind of fault.
     pub fn hunt(&self, seeds: u64, enough: u64, threads: usize) -> [Found; 2] {
-        let swarm = |allowed: Vec<Kind>| Swarm { allowed, synchronous: true, ..Swarm::default() };
+        let swarm = |allowed: Vec<FaultKind>| Swarm { allowed, synchronous: true, ..Swarm::default() };
         let with = self.canary.hunt(&swarm([self.besides, &[self.kind]].concat()), seeds, enough, threads);
         let without = self.canary.hunt(&swarm(self.besides.to_vec()), with.seeds, u64::MAX, threads);
         [with, without]
@@ -165,34 +165,34 @@ impl OfKind {
 }
 
 /// The canary of a kind of fault.
-pub fn of_kind(kind: Kind) -> OfKind {
+pub fn of_kind(kind: FaultKind) -> OfKind {
     let canary = match kind {
-        Kind::Loss | Kind::Overflow | Kind::Split | Kind::Isolate | Kind::Bridge | Kind::OneWay | Kind::Flap => Bug::NeverAsks,
-        Kind::Delay | Kind::Reorder | Kind::Stale | Kind::Clog | Kind::Pause | Kind::Slow => Bug::LateCounts,
-        Kind::Duplicate => Bug::DuplicateCounts,
-        Kind::Corrupt => Bug::FrameUnchecked,
-        Kind::Crash => Bug::DeadlineIgnored,
-        Kind::Drift | Kind::Coalesce => Bug::TimerLate,
-        Kind::Skew | Kind::JumpForward => Bug::TimerShort,
-        Kind::JumpBack => Bug::TimeStands,
-        Kind::Restart | Kind::RestartStorm => Bug::LastBatchUnread,
-        Kind::Blackout => Bug::EndForgotten,
-        Kind::SyncError => Bug::SentBeforeSync,
-        Kind::TornWrite => Bug::TornBatchStays,
-        Kind::SlowDisk | Kind::DiskFull => Bug::SyncExpires,
-        Kind::BitRot => Bug::BatchUnchecked,
-        Kind::Misdirected => Bug::DamageIsTheEnd,
-        // Nothing needs to be planted: the disk breaks its promise, and that is noticed.
-        Kind::LostSync | Kind::Rollback | Kind::TotalLoss => {
+        FaultKind::Loss | FaultKind::Overflow | FaultKind::Split | FaultKind::Isolate | FaultKind::Bridge | FaultKind::OneWay | FaultKind::Flap => Bug::NeverAsks,
+        FaultKind::Delay | FaultKind::Reorder | FaultKind::Stale | FaultKind::Clog | FaultKind::Pause | FaultKind::Slow => Bug::LateCounts,
+        FaultKind::Duplicate => Bug::DuplicateCounts,
+        FaultKind::Corrupt => Bug::FrameUnchecked,
+        FaultKind::Crash => Bug::DeadlineIgnored,
+        FaultKind::Drift | FaultKind::Coalesce => Bug::TimerLate,
+        FaultKind::Skew | FaultKind::JumpForward => Bug::TimerShort,
+        FaultKind::JumpBack => Bug::TimeStands,
+        FaultKind::Restart | FaultKind::RestartStorm => Bug::LastBatchUnread,
+        FaultKind::Blackout => Bug::EndForgotten,
+        FaultKind::SyncError => Bug::SentBeforeSync,
+        FaultKind::TornWrite => Bug::TornBatchStays,
+        FaultKind::SlowDisk | FaultKind::DiskFull => Bug::SyncExpires,
+        FaultKind::BitRot => Bug::BatchUnchecked,
+        FaultKind::Misdirected => Bug::DamageIsTheEnd,
+        // Nothing needs to be injected: the disk breaks its promise, and that is noticed.
+        FaultKind::LostSync | FaultKind::Rollback | FaultKind::TotalLoss => {
             let canary = Canary { name: "trust", says: "A process believes its disk.", is_belief: true, ..Canary::nothing::<Tosses>() };
-            return OfKind { kind, canary, besides: &[Kind::Restart, Kind::RestartStorm] };
+            return OfKind { kind, canary, besides: &[FaultKind::Restart, FaultKind::RestartStorm] };
         }
     };
-    let besides: &[Kind] = match kind {
-        Kind::Overflow => &[Kind::Clog, Kind::Delay],
-        Kind::Skew | Kind::Drift | Kind::JumpForward | Kind::JumpBack | Kind::Coalesce => &[Kind::Loss],
-        Kind::TornWrite | Kind::SlowDisk | Kind::DiskFull | Kind::BitRot | Kind::Misdirected => &[Kind::Restart],
+    let besides: &[FaultKind] = match kind {
+        FaultKind::Overflow => &[FaultKind::Clog, FaultKind::Delay],
+        FaultKind::Skew | FaultKind::Drift | FaultKind::JumpForward | FaultKind::JumpBack | FaultKind::Coalesce => &[FaultKind::Loss],
+        FaultKind::TornWrite | FaultKind::SlowDisk | FaultKind::DiskFull | FaultKind::BitRot | FaultKind::Misdirected => &[FaultKind::Restart],
         _ => &[],
     };
-    OfKind { kind, canary: Canary::planted(canary), besides }
+    OfKind { kind, canary: Canary::injected(canary), besides }
 }

@@ -1,11 +1,11 @@
-//! Plants bugs in the replicated log, one at a time, and prints how soon whole logs in virtual time show them.
+//! Injects bugs in the replicated log, one at a time, and prints how soon whole logs in virtual time show them.
 //!
 //! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- 400`: in so many seeds at most. Ends with 1 if one is not found.
 
 #[path = "../../log/tests/world/mod.rs"]
 mod world;
 
-use heardof_log::planted::{ALL, plant};
+use heardof_log::injected_bug::{Bug, inject};
 use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
 
@@ -21,8 +21,8 @@ fn main() -> ExitCode {
             .unwrap_or_default()
     };
     let mut missed = 0;
-    for bug in [None].into_iter().chain(ALL.map(Some)) {
-        plant(bug);
+    for bug in [None].into_iter().chain(Bug::ALL.iter().copied().map(Some)) {
+        inject(bug);
         let found = (0..seeds).find_map(|seed| Some((seed, says(catch_unwind(|| world::run(seed)).err()?))));
         let name = bug.map_or("nothing".into(), |bug| format!("{bug:?}"));
         missed += u32::from(found.is_some() != bug.is_some());

@@ -4,7 +4,7 @@
 //! these. Ends with 1 if one is found in fewer than 1 % of the seeds, or a run fails in which nothing is wrong.
 
 use heardof_canaries::{Canary, Found, canaries, of_kind, right};
-use heardof_sim::{Kind, Swarm, What};
+use heardof_sim::{FaultKind, Swarm, What};
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: heardof-canaries [--seeds N] [NAME ..]";
@@ -48,7 +48,7 @@ fn arguments(mut words: impl Iterator<Item = String>) -> Option<(u64, Vec<String
             name => names.push(name.to_string()),
         }
     }
-    let known = |name: &String| canaries().iter().chain(&right()).any(|c| c.name == name) || Kind::named(name).is_some();
+    let known = |name: &String| canaries().iter().chain(&right()).any(|c| c.name == name) || FaultKind::named(name).is_some();
     names.iter().all(known).then_some((seeds, names))
 }
 
@@ -83,7 +83,7 @@ impl Hunt {
 
     /// For each kind of fault what it finds, and whether that is found without it.
     fn by_kind(&mut self) {
-        let wanted: Vec<Kind> = Kind::ALL.into_iter().filter(|kind| self.wants(kind.name())).collect();
+        let wanted: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|kind| self.wants(kind.name())).collect();
         if !wanted.is_empty() {
             println!("\n{:<18}{:>8}{:>9}{:>12}  what it finds", "fault by itself", "found in", "of seeds", "without it");
         }

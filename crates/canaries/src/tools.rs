@@ -1,19 +1,19 @@
-//! Plants bugs in checker, prover, simulator and certificate checker, one at a time, and prints after how many conditions the campaign of random
+//! Injects bugs in checker, prover, simulator and certificate checker, one at a time, and prints after how many conditions the campaign of random
 //! algorithms shows them.
 //!
 //! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000`: in so many conditions at most; names of bugs
 //! after it: only these; files (`.rs`): these instead of random texts. Texts that were written for one of these bugs are not used. Each bug has a
-//! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found, or something is found where nothing is planted.
+//! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found, or something is found where nothing is injected.
 
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
-use heardof_certify::planted::SORTS_APART;
-use heardof_check::planted as check;
+use heardof_certify::injected_bug::SORTS_APART;
+use heardof_check::injected_bug as check;
 use heardof_core::ir::Algorithm;
-use heardof_logic::planted::{CHOICE_DRAWN_OUT, PHASE_IS_COUNT};
-use heardof_prove::planted as prove;
-use heardof_sim::planted as sim;
+use heardof_logic::injected_bug::{CHOICE_DRAWN_OUT, PHASE_IS_COUNT};
+use heardof_prove::injected_bug as prove;
+use heardof_sim::injected_bug as sim;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
 use std::sync::atomic::Ordering;
@@ -24,9 +24,9 @@ const TIMEOUT: Duration = Duration::from_millis(300);
 /// The first word of the line with which a hunt tells how far it is.
 const SO_FAR: &str = "...";
 
-/// What is planted.
+/// What is injected.
 #[derive(Clone, Copy)]
-enum Planted {
+enum Injected {
     Nothing,
     Check(check::Bug),
     Prove(prove::Bug),
@@ -34,38 +34,38 @@ enum Planted {
     Certify,
 }
 
-impl Planted {
-    fn all() -> Vec<Planted> {
+impl Injected {
+    fn all() -> Vec<Injected> {
         let (check, prove) = (check::Bug::ALL.iter().copied(), prove::Bug::ALL.iter().copied());
-        let bugs = check.map(Planted::Check).chain(prove.map(Planted::Prove)).chain(sim::Bug::ALL.iter().copied().map(Planted::Simulate));
-        [Planted::Nothing].into_iter().chain(bugs).chain([Planted::Certify]).collect()
+        let bugs = check.map(Injected::Check).chain(prove.map(Injected::Prove)).chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
+        [Injected::Nothing].into_iter().chain(bugs).chain([Injected::Certify]).collect()
     }
     fn name(self) -> &'static str {
         match self {
-            Planted::Nothing => "nothing",
-            Planted::Check(bug) => bug.name(),
-            Planted::Prove(bug) => bug.name(),
-            Planted::Simulate(bug) => bug.name(),
-            Planted::Certify => "sorts-apart",
+            Injected::Nothing => "nothing",
+            Injected::Check(bug) => bug.name(),
+            Injected::Prove(bug) => bug.name(),
+            Injected::Simulate(bug) => bug.name(),
+            Injected::Certify => "sorts-apart",
         }
     }
     fn says(self) -> &'static str {
         match self {
-            Planted::Nothing => "No text may show a fault.",
-            Planted::Check(bug) => bug.says(),
-            Planted::Prove(bug) => bug.says(),
-            Planted::Simulate(bug) => bug.says(),
-            Planted::Certify => "Counts, values and phases do not meet in certificates.",
+            Injected::Nothing => "No text may show a fault.",
+            Injected::Check(bug) => bug.says(),
+            Injected::Prove(bug) => bug.says(),
+            Injected::Simulate(bug) => bug.says(),
+            Injected::Certify => "Counts, values and phases do not meet in certificates.",
         }
     }
-    /// In the place of what was planted before.
-    fn plant(self) {
-        check::plant(if let Planted::Check(bug) = self { Some(bug) } else { None });
-        prove::plant(if let Planted::Prove(bug) = self { Some(bug) } else { None });
-        sim::plant(if let Planted::Simulate(bug) = self { Some(bug) } else { None });
-        CHOICE_DRAWN_OUT.store(prove::planted(prove::Bug::ChoiceDrawnOut), Ordering::Relaxed);
-        PHASE_IS_COUNT.store(prove::planted(prove::Bug::PhaseIsCount), Ordering::Relaxed);
-        SORTS_APART.store(matches!(self, Planted::Certify), Ordering::Relaxed);
+    /// In the place of what was injected before.
+    fn inject(self) {
+        check::inject(if let Injected::Check(bug) = self { Some(bug) } else { None });
+        prove::inject(if let Injected::Prove(bug) = self { Some(bug) } else { None });
+        sim::inject(if let Injected::Simulate(bug) = self { Some(bug) } else { None });
+        CHOICE_DRAWN_OUT.store(prove::injected(prove::Bug::ChoiceDrawnOut), Ordering::Relaxed);
+        PHASE_IS_COUNT.store(prove::injected(prove::Bug::PhaseIsCount), Ordering::Relaxed);
+        SORTS_APART.store(matches!(self, Injected::Certify), Ordering::Relaxed);
     }
 }
 
@@ -104,7 +104,7 @@ fn look(judge: &Judge, files: &[String]) -> Result<Hunt, String> {
 }
 
 const HELP: &str = "\
-Plants a bug in the tools, and looks for a text that shows it.
+Injects a bug in the tools, and looks for a text that shows it.
 
 Usage: tool-canaries [CONDITIONS] [BUG]... [FILE.rs]...
 
@@ -112,7 +112,7 @@ CONDITIONS is the most to judge for one bug, 2000 unless said. Without BUG it is
 
 Example: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000 option-is-natural
 
-Exit codes: 0 each was found; 1 one was not, or something was where nothing is planted; 2 usage or environment.";
+Exit codes: 0 each was found; 1 one was not, or something was where nothing is injected; 2 usage or environment.";
 
 fn main() -> ExitCode {
     let mut words = std::env::args().skip(1).peekable();
@@ -122,14 +122,14 @@ fn main() -> ExitCode {
     }
     let most = words.next().and_then(|most| most.parse().ok()).unwrap_or(2_000);
     let (files, names): (Vec<String>, Vec<String>) = words.partition(|word| word.ends_with(".rs"));
-    let known: Vec<&str> = Planted::all().into_iter().map(Planted::name).collect();
+    let known: Vec<&str> = Injected::all().into_iter().map(Injected::name).collect();
     if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
         eprintln!("`{name}` is none of {}", known.join(", "));
         return ExitCode::from(2);
     }
-    let planted: Vec<Planted> =
-        Planted::all().into_iter().filter(|planted| names.is_empty() || names.iter().any(|name| name == planted.name())).collect();
-    let ended = match planted.as_slice() {
+    let injected: Vec<Injected> =
+        Injected::all().into_iter().filter(|injected| names.is_empty() || names.iter().any(|name| name == injected.name())).collect();
+    let ended = match injected.as_slice() {
         [one] => alone(*one, most, &files),
         many => many.iter().try_fold(true, |well, one| Ok(apart(*one, most, &files)? && well)),
     };
@@ -143,24 +143,24 @@ fn main() -> ExitCode {
     }
 }
 
-/// Hunts in this process, and prints what came of it: whether a bug was found, or nothing where none is planted.
-fn alone(planted: Planted, most: usize, files: &[String]) -> Result<bool, String> {
-    planted.plant();
+/// Hunts in this process, and prints what came of it: whether a bug was found, or nothing where none is injected.
+fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
+    injected.inject();
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
     let Hunt { conditions, found } = match files {
         [] => hunt(&judge, &Sources::of_the_catalogue(), most),
         files => look(&judge, files)?,
     };
     let how = found.as_ref().map(|(seed, fault)| format!("seed {seed}: {}", fault.kind));
-    tell(planted, conditions, how);
-    Ok(found.is_some() != matches!(planted, Planted::Nothing))
+    tell(injected, conditions, how);
+    Ok(found.is_some() != matches!(injected, Injected::Nothing))
 }
 
 /// The same in a process of its own. One that a signal ends has shown its bug.
-fn apart(planted: Planted, most: usize, files: &[String]) -> Result<bool, String> {
+fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     let mut command = Command::new(program);
-    command.arg(most.to_string()).arg(planted.name()).args(files).stdout(Stdio::piped()).stderr(Stdio::null());
+    command.arg(most.to_string()).arg(injected.name()).args(files).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().map_err(|error| error.to_string())?;
     let mut conditions = 0;
     for line in child.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines()).map_while(Result::ok) {
@@ -172,15 +172,15 @@ fn apart(planted: Planted, most: usize, files: &[String]) -> Result<bool, String
     match child.wait().map_err(|error| error.to_string())?.code() {
         Some(0) => Ok(true),
         Some(1) => Ok(false),
-        Some(_) => Err(format!("{}: cannot be hunted; run it alone to see why", planted.name())),
+        Some(_) => Err(format!("{}: cannot be hunted; run it alone to see why", injected.name())),
         None => {
-            tell(planted, conditions, Some("a signal ends the program".into()));
-            Ok(!matches!(planted, Planted::Nothing))
+            tell(injected, conditions, Some("a signal ends the program".into()));
+            Ok(!matches!(injected, Injected::Nothing))
         }
     }
 }
 
-fn tell(planted: Planted, conditions: usize, how: Option<String>) {
+fn tell(injected: Injected, conditions: usize, how: Option<String>) {
     let found = how.map_or(format!("not found in {conditions} conditions"), |how| format!("{conditions:>6} conditions, {how}"));
-    println!("{:<20}{found}\n    {}", planted.name(), planted.says());
+    println!("{:<20}{found}\n    {}", injected.name(), injected.says());
 }

@@ -1,12 +1,12 @@
 //! A short hunt: every canary is found, every kind of fault finds its own and nobody else's, and nothing is found where nothing is wrong.
 
 use heardof_canaries::{canaries, of_kind, right};
-use heardof_sim::{Kind, Swarm};
+use heardof_sim::{FaultKind, Swarm};
 
 /// Most are found in the first few. Those that are found in one of a hundred are missed here once in 20 000 times.
 const SEEDS: u64 = 1000;
 
-/// One test, for what is planted is in every node of the program.
+/// One test, for what is injected is in every node of the program.
 #[test]
 fn canaries_are_found() {
     for right in right() {
@@ -17,7 +17,7 @@ fn canaries_are_found() {
     for canary in canaries() {
         alive.extend((canary.hunt(&Swarm::default(), SEEDS, 1, 2).runs == 0).then_some(canary.name));
     }
-    for kind in Kind::ALL {
+    for kind in FaultKind::ALL {
         let [with, without] = of_kind(kind).hunt(SEEDS, 1, 2);
         alive.extend((with.runs == 0 || 4 * without.runs > with.runs).then_some(kind.name()));
     }

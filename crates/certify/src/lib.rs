@@ -38,11 +38,11 @@
 
 mod clauses;
 mod condition;
-mod normal;
 #[cfg(not(feature = "canaries"))]
-mod planted;
+mod injected_bug;
 #[cfg(feature = "canaries")]
-pub mod planted;
+pub mod injected_bug;
+mod normal;
 mod script;
 mod sorts;
 mod term;

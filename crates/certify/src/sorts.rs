@@ -3,7 +3,7 @@
 //! Sorts are terms too: `Process`, `(Set Value)`. The solver sees `Int`, `Value` and `Time` as integers, and numbers of all three are
 //! compared, added up and chosen between: `(= round (+ (* 3 phase) 1))`. Arguments of functions and elements of sets have one sort.
 
-use crate::planted::sorts_apart;
+use crate::injected_bug::sorts_apart;
 use crate::term::{Term, make, raw, word};
 use std::collections::BTreeMap;
 use std::rc::Rc;

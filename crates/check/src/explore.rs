@@ -4,7 +4,7 @@ use crate::hash::States;
 use crate::joint::{Covered, Numbered, Trouble};
 use crate::judge::{Judge, Together};
 use crate::step::{Stepper, StuckAt};
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -144,14 +144,14 @@ pub fn explore(
     stepper.canonical(&mut row).map_err(|why| Halt::Function("coordinator", why))?;
     let firsts = explored.firsts.clone();
     judge.begin(stepper.set.facts, &firsts, stepper.set.fault.byzantine);
-    for spec in judge.due(0, |k| *k == Kind::Initial) {
+    for spec in judge.due(0, |k| *k == SpecKind::Initial) {
         if !judge.holds(stepper, spec, &row, &firsts).map_err(|why| Halt::Spec(spec, why))? {
             return Ok(None);
         }
     }
     explored.states.insert(&row);
     explored.parents.push(0);
-    let wanted = |k: &Kind| *k == Kind::Property || (!reach.goals_only && matches!(k, Kind::Invariant(_)));
+    let wanted = |k: &SpecKind| *k == SpecKind::Property || (!reach.goals_only && matches!(k, SpecKind::Invariant(_)));
     let due: Vec<Together> = (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
     let steps: Vec<Vec<usize>> = (0..stepper.rounds).map(|k| judge.step_properties(k, !reach.goals_only)).collect();
     let (mut next, mut depths) = (0, vec![0u32]);

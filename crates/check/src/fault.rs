@@ -17,7 +17,7 @@ use crate::error::CheckError;
 use crate::text::Facts;
 use heardof_core::datum::Bounds;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Kind, Speaks};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::Subject;
 use heardof_core::{Datum, Faults, Machine, Pid, Set, Sort};
 
@@ -87,7 +87,7 @@ pub fn possible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<b
     let heard = HeardOfData { safe: vec![others; n], active, byzantine, ..HeardOfData::benign(vec![all; n], 0, parameters.clone()) };
     for (k, spec) in machine.algorithm().specs.iter().enumerate() {
         let stuck = |why| CheckError::Stuck { function: spec.name.clone(), why };
-        if spec.kind == Kind::Safety && spec.speaks == Speaks::Heard && !machine.holds(k, Subject::Heard(&heard)).map_err(stuck)? {
+        if spec.kind == SpecKind::Safety && spec.speaks == Speaks::Heard && !machine.holds(k, Subject::Heard(&heard)).map_err(stuck)? {
             return Ok(false);
         }
     }

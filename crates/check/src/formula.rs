@@ -6,7 +6,7 @@
 
 use crate::text::names;
 use heardof_core::ir::widths::word_of;
-use heardof_core::ir::{Expr, Function, Node, SpecText};
+use heardof_core::ir::{Expr, ExprNode, Function, SpecText};
 
 /// A conjunct of a state formula.
 pub struct Conjunct<'a> {
@@ -25,11 +25,11 @@ impl Conjunct<'_> {
     /// Whether it reads the first state of a process other than those it quantifies over.
     pub fn reads_other_firsts(&self) -> bool {
         let own = |e: &Expr| match (&e.node, self.reads) {
-            (Node::Var(v), Reads::One(i) | Reads::Leader(i)) => v == i,
-            (Node::Var(v), Reads::Two(i, j)) => v == i || v == j,
+            (ExprNode::Var(v), Reads::One(i) | Reads::Leader(i)) => v == i,
+            (ExprNode::Var(v), Reads::Two(i, j)) => v == i || v == j,
             _ => false,
         };
-        self.body.any(&|e| matches!(&e.node, Node::Method(m, _, args) if m == "initially" && !args.first().is_some_and(own)))
+        self.body.any(&|e| matches!(&e.node, ExprNode::Method(m, _, args) if m == "initially" && !args.first().is_some_and(own)))
     }
 }
 
@@ -56,10 +56,10 @@ pub fn conjuncts<'a>(text: &'a SpecText) -> Vec<Conjunct<'a>> {
 
 fn conjuncts_of(e: &Expr) -> Vec<&Expr> {
     match &e.node {
-        Node::Op(heardof_core::ir::Op::And, a, b) if !e.any(&|e| matches!(e.node, Node::LetCond(..))) => {
+        ExprNode::Op(heardof_core::ir::Op::And, a, b) if !e.any(&|e| matches!(e.node, ExprNode::LetCond(..))) => {
             conjuncts_of(a).into_iter().chain(conjuncts_of(b)).collect()
         }
-        Node::Block(es) if es.len() == 1 => conjuncts_of(&es[0]),
+        ExprNode::Block(es) if es.len() == 1 => conjuncts_of(&es[0]),
         _ => vec![e],
     }
 }
@@ -95,11 +95,11 @@ fn split<'a>(system: &'a str, e: &'a Expr, out: &mut Vec<Conjunct<'a>>) {
 
 /// The first alternative of a disjunction, if it is `s.forall(|i| body)` whose body reads only s[i].
 fn unless<'a>(e: &'a Expr, system: &'a str) -> Option<(&'a str, &'a Expr)> {
-    let Node::Op(heardof_core::ir::Op::Or, first, _) = &e.node else { return None };
+    let ExprNode::Op(heardof_core::ir::Op::Or, first, _) = &e.node else { return None };
     let ("forall", vars, body) = quantifier(first, system)? else { return None };
     let [i] = vars.as_slice() else { return None };
     let own = of_now(body, system)?.iter().all(|r| *r == Read::Of(i));
-    let first_states = body.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "initially"));
+    let first_states = body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"));
     (own && !first_states).then_some((*i, body))
 }
 
@@ -120,13 +120,13 @@ pub fn anonymous(f: &Function) -> bool {
         "forall_value",
     ];
     fn nameless(e: &Expr, system: &str) -> bool {
-        let is_system = |e: &Expr| matches!(&e.node, Node::Var(v) if v == system);
+        let is_system = |e: &Expr| matches!(&e.node, ExprNode::Var(v) if v == system);
         match &e.node {
-            Node::Index(of, at) if is_system(of) => nameless(at, system),
-            Node::Method(m, of, args) if is_system(of) => NAMELESS.contains(&m.as_str()) && args.iter().all(|a| nameless(a, system)),
-            Node::Call(f, args) => (f == "implies" || word_of(f).is_some()) && args.iter().all(|a| nameless(a, system)),
+            ExprNode::Index(of, at) if is_system(of) => nameless(at, system),
+            ExprNode::Method(m, of, args) if is_system(of) => NAMELESS.contains(&m.as_str()) && args.iter().all(|a| nameless(a, system)),
+            ExprNode::Call(f, args) => (f == "implies" || word_of(f).is_some()) && args.iter().all(|a| nameless(a, system)),
             // Given away, the system may be asked anything.
-            Node::Var(v) => v != system,
+            ExprNode::Var(v) => v != system,
             _ => e.children().into_iter().all(|c| nameless(c, system)),
         }
     }
@@ -139,8 +139,8 @@ pub fn anonymous(f: &Function) -> bool {
 /// `s.forall(|i| body)` as its name, variables and body, if no closure in the body has a parameter of the same name: what it reads there is
 /// another process.
 fn quantifier<'a>(e: &'a Expr, system: &str) -> Option<(&'a str, Vec<&'a str>, &'a Expr)> {
-    let Node::Method(name, of, args) = &e.node else { return None };
-    let ([Expr { node: Node::Lambda(l), .. }], Node::Var(v)) = (args.as_slice(), &of.node) else { return None };
+    let ExprNode::Method(name, of, args) = &e.node else { return None };
+    let ([Expr { node: ExprNode::Lambda(l), .. }], ExprNode::Var(v)) = (args.as_slice(), &of.node) else { return None };
     let vars = l.params.iter().map(|(p, _)| match p {
         heardof_core::ir::Pat::Bind(name) => Some(name.as_str()),
         _ => None,
@@ -152,7 +152,7 @@ fn quantifier<'a>(e: &'a Expr, system: &str) -> Option<(&'a str, Vec<&'a str>, &
 /// Whether a closure in `e` has a parameter with one of these names.
 fn rebinds(e: &Expr, vars: &[&str]) -> bool {
     e.any(&|e| {
-        let Node::Lambda(l) = &e.node else { return false };
+        let ExprNode::Lambda(l) = &e.node else { return false };
         let mut bound = vec![];
         l.params.iter().for_each(|(pat, _)| names(pat, &mut bound));
         bound.iter().any(|name| vars.contains(name))
@@ -168,21 +168,23 @@ enum Read<'a> {
 /// The current local states that `e` reads; `None` if it may read others.
 fn of_now<'a>(e: &'a Expr, system: &str) -> Option<Vec<Read<'a>>> {
     match &e.node {
-        Node::Index(_, i) => match &i.node {
-            Node::Var(v) => Some(vec![Read::Of(v)]),
-            Node::Method(m, of, _) if m == "coordinator" && matches!(&of.node, Node::Var(v) if v == system) => Some(vec![Read::OfLeader]),
+        ExprNode::Index(_, i) => match &i.node {
+            ExprNode::Var(v) => Some(vec![Read::Of(v)]),
+            ExprNode::Method(m, of, _) if m == "coordinator" && matches!(&of.node, ExprNode::Var(v) if v == system) => {
+                Some(vec![Read::OfLeader])
+            }
             _ => None,
         },
-        Node::Method(m, of, args) if matches!(&of.node, Node::Var(v) if v == system) => {
+        ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == system) => {
             if ["exists_value", "forall_value", "image", "join", "set", "kernel", "component"].contains(&m.as_str()) {
                 return None;
             }
             together(args.iter(), system)
         }
         // A helper that is given the system may read anything.
-        Node::Var(v) if v == system => None,
+        ExprNode::Var(v) if v == system => None,
         // A name bound here may hide the quantified one: give up rather than look closer.
-        Node::Let(..) | Node::LetCond(..) | Node::Match(..) => None,
+        ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) => None,
         _ => together(e.children(), system),
     }
 }
@@ -199,12 +201,12 @@ fn together<'a>(es: impl IntoIterator<Item = &'a Expr>, system: &str) -> Option<
 mod tests {
     use super::*;
     use heardof_core::ir::text::parse_functions;
-    use heardof_core::ir::{Kind, Speaks};
+    use heardof_core::ir::{Speaks, SpecKind};
 
     fn shapes(body: &str) -> Vec<String> {
         let function = parse_functions(&format!("(fn f (s) {body})")).unwrap().remove(0);
         let text =
-            SpecText { name: "f".into(), kind: Kind::Termination, speaks: Speaks::State, problem: None, doc: String::new(), function };
+            SpecText { name: "f".into(), kind: SpecKind::Termination, speaks: Speaks::State, problem: None, doc: String::new(), function };
         conjuncts(&text).iter().map(|c| format!("{:?}", c.reads)).collect()
     }
 

@@ -73,13 +73,13 @@ impl<T: Clone + Eq + std::hash::Hash> Interner<T> {
 pub struct States {
     width: usize,
     words: Vec<u32>,
-    slots: Vec<u32>,
+    buckets: Vec<u32>,
 }
 
 impl States {
     /// No state yet.
     pub fn new(width: usize) -> Self {
-        States { width, words: vec![], slots: vec![0; 1024] }
+        States { width, words: vec![], buckets: vec![0; 1024] }
     }
     /// How many.
     pub fn len(&self) -> usize {
@@ -92,14 +92,14 @@ impl States {
     /// The number of `row`, and whether it is new.
     pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
         debug_assert_eq!(row.len(), self.width);
-        if 2 * (self.len() + 1) > self.slots.len() {
+        if 2 * (self.len() + 1) > self.buckets.len() {
             self.grow();
         }
         let place = self.find(row);
-        match self.slots[place] {
+        match self.buckets[place] {
             0 => {
                 self.words.extend_from_slice(row);
-                self.slots[place] = u32::try_from(self.len()).expect("fewer than 2^32 states fit into memory");
+                self.buckets[place] = u32::try_from(self.len()).expect("fewer than 2^32 states fit into memory");
                 (self.len() - 1, true)
             }
             k => (k as usize - 1, false),
@@ -107,27 +107,27 @@ impl States {
     }
     /// The number of `row`, if it is there.
     pub fn get(&self, row: &[u32]) -> Option<usize> {
-        match self.slots[self.find(row)] {
+        match self.buckets[self.find(row)] {
             0 => None,
             k => Some(k as usize - 1),
         }
     }
     fn find(&self, row: &[u32]) -> usize {
-        let mask = self.slots.len() - 1;
+        let mask = self.buckets.len() - 1;
         let hash = row.iter().fold(0u64, |h, w| (h.rotate_left(5) ^ u64::from(*w)).wrapping_mul(MIX));
         let mut place = (hash ^ (hash >> 32)) as usize & mask;
         // Rows are short: comparing word by word is cheaper than the call that `!=` on slices makes.
         let differs = |k: u32| self.row(k as usize - 1).iter().zip(row).any(|(a, b)| a != b);
-        while self.slots[place] != 0 && differs(self.slots[place]) {
+        while self.buckets[place] != 0 && differs(self.buckets[place]) {
             place = (place + 1) & mask;
         }
         place
     }
     fn grow(&mut self) {
-        self.slots = vec![0; 2 * self.slots.len()];
+        self.buckets = vec![0; 2 * self.buckets.len()];
         for k in 0..self.len() {
             let place = self.find(&self.words[k * self.width..(k + 1) * self.width]);
-            self.slots[place] = k as u32 + 1;
+            self.buckets[place] = k as u32 + 1;
         }
     }
 }

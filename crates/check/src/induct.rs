@@ -18,7 +18,7 @@ use crate::run::{Violation, facts, rules};
 use crate::step::{Setting, Stepper, StuckAt};
 use crate::text::Facts;
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, Kind, Node};
+use heardof_core::ir::{Algorithm, ExprNode, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Stuck};
 use heardof_core::{Datum, Pid};
 use std::sync::{Mutex, PoisonError};
@@ -100,7 +100,7 @@ pub fn induction(
             }
         }
     }
-    if a.rounds.len() > 1 && a.specs.iter().any(|s| matches!(s.kind, Kind::Progress { .. })) {
+    if a.rounds.len() > 1 && a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { .. })) {
         report.notes.push("stages of progress are looked at from reachable states only (see `check` without --induction)".into());
     }
     Ok(report)
@@ -147,9 +147,11 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options) -> Result<Vec<
 
 fn reads_parameters(a: &Algorithm, k: usize) -> bool {
     let round = [&a.rounds[k].send, &a.rounds[k].update];
-    let specs = a.specs.iter().filter(|s| s.kind != Kind::Resilience).map(|s| &s.function);
+    let specs = a.specs.iter().filter(|s| s.kind != SpecKind::Resilience).map(|s| &s.function);
     let functions = round.into_iter().chain(&a.functions).chain(&a.halted).chain(specs);
-    functions.into_iter().any(|f| f.body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "parameters"))))
+    functions
+        .into_iter()
+        .any(|f| f.body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "parameters"))))
 }
 
 /// The input vectors whose first states are to be told apart.
@@ -212,15 +214,16 @@ fn one(machine: &dyn Machine, text: &Interpreted, facts: &Facts, task: &Task) ->
         judge.firsts_vary();
     }
     let round = if facts.uses_round { task.phase * a.rounds.len() + task.k } else { task.k };
-    let invariant = |k: &Kind| matches!(k, Kind::Invariant(_));
+    let invariant = |k: &SpecKind| matches!(k, SpecKind::Invariant(_));
     let at_end = |stage: usize| {
         let specs = a.specs.iter().enumerate();
         specs
-            .filter(|(_, s)| matches!(&s.kind, Kind::Progress { stage: st, before } if *st == stage && before.is_empty()))
+            .filter(|(_, s)| matches!(&s.kind, SpecKind::Progress { stage: st, before } if *st == stage && before.is_empty()))
             .map(|(k, _)| k)
             .collect::<Vec<_>>()
     };
-    let last = a.specs.iter().filter_map(|s| if let Kind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max().unwrap_or(0);
+    let last =
+        a.specs.iter().filter_map(|s| if let SpecKind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max().unwrap_or(0);
     let mut firsts = vec![];
     for (p, input) in Pid::all(task.n).zip(&task.inputs) {
         firsts.push(stepper.init(p, input).map_err(stuck("init"))?);
@@ -233,7 +236,7 @@ fn one(machine: &dyn Machine, text: &Interpreted, facts: &Facts, task: &Task) ->
     let mut search = Search {
         now: judge.due(task.k, invariant),
         next: judge.due((task.k + 1) % a.rounds.len(), invariant),
-        properties: judge.due(task.k, |k| *k == Kind::Property),
+        properties: judge.due(task.k, |k| *k == SpecKind::Property),
         stages: if a.rounds.len() == 1 { (1..=last).map(at_end).collect() } else { vec![] },
         steps: judge.step_properties(task.k, true),
         words: vec![vec![]; task.n],
@@ -530,7 +533,7 @@ impl Search<'_, '_> {
             let kept = std::mem::replace(&mut self.firsts, firsts);
             self.judge.begin(self.stepper.set.facts, &self.firsts, task.fault.byzantine);
             let mut admitted = true;
-            for spec in self.judge.due(0, |k| *k == Kind::Initial) {
+            for spec in self.judge.due(0, |k| *k == SpecKind::Initial) {
                 admitted = admitted && self.all(&[spec], &row)?;
             }
             for spec in self.now.clone() {

@@ -10,7 +10,7 @@ use crate::formula::{Conjunct, Reads, anonymous, conjuncts};
 use crate::options::MAX_N;
 use crate::step::Stepper;
 use crate::text::Facts;
-use heardof_core::ir::{Algorithm, Boundary, Expr, Kind, Node, Pat, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Pat, SpecKind, SpecText};
 use heardof_core::machine::interpreted::evaluate;
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::{Datum, Pid};
@@ -54,14 +54,14 @@ fn place(reads: Reads<'_>) -> Option<usize> {
 
 /// Where verdicts on a row are kept, and what they depend on besides its words.
 #[derive(Clone, Copy)]
-pub struct Page {
+pub struct VerdictKey {
     page: usize,
     apart: u64,
     /// The processes that specifications speak of: those that follow the text.
     following: u64,
 }
 
-impl Page {
+impl VerdictKey {
     fn processes(self) -> impl Iterator<Item = usize> {
         (0..MAX_N).filter(move |p| self.following >> p & 1 == 1)
     }
@@ -121,11 +121,11 @@ impl<'a> Judge<'a> {
     }
 
     /// The functions over one state that are due before round `k` of the phase, with what makes them due.
-    pub fn due(&self, k: usize, wanted: impl Fn(&Kind) -> bool) -> Vec<usize> {
+    pub fn due(&self, k: usize, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
-        let here = |kind: &Kind| match kind {
-            Kind::Invariant(Boundary::Phase) => k == 0,
-            Kind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
+        let here = |kind: &SpecKind| match kind {
+            SpecKind::Invariant(Boundary::Phase) => k == 0,
+            SpecKind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
             _ => true,
         };
         let specs = self.algorithm.specs.iter().enumerate();
@@ -136,7 +136,7 @@ impl<'a> Judge<'a> {
     pub fn step_properties(&self, k: usize, lemmas: bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         let due = |s: &SpecText| match &s.kind {
-            Kind::Lemma { rounds } => lemmas && (rounds.is_empty() || rounds.contains(name)),
+            SpecKind::Lemma { rounds } => lemmas && (rounds.is_empty() || rounds.contains(name)),
             _ => true,
         };
         let specs = self.algorithm.specs.iter().enumerate().filter(|(_, s)| due(s));
@@ -163,8 +163,8 @@ impl<'a> Judge<'a> {
     }
 
     /// Where the verdicts on the rows of a round are kept.
-    pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<Page, Stuck> {
-        Ok(Page { page: self.verdicts.page(round), apart: stepper.told_apart(round)?, following: following(stepper) })
+    pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
+        Ok(VerdictKey { page: self.verdicts.page(round), apart: stepper.told_apart(round)?, following: following(stepper) })
     }
 
     /// Whether a function over one state holds in `row`.
@@ -245,7 +245,7 @@ impl<'a> Judge<'a> {
         row: &[u32],
         firsts: &[u32],
         (p, q): (usize, usize),
-        (page, key): (Page, Key),
+        (page, key): (VerdictKey, Key),
     ) -> Result<bool, (usize, Stuck)> {
         let mut all = true;
         for spec in &due.specs {
@@ -381,14 +381,14 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether it is known that all two-state properties, which speak of each process by itself, hold of a step from a row of this page.
-    pub fn steps_known(&self, page: Page, old: &[u32], new: &[u32]) -> bool {
+    pub fn steps_known(&self, page: VerdictKey, old: &[u32], new: &[u32]) -> bool {
         let table = self.tables[self.parts.len()];
         let known = |p: usize| self.verdicts.get(page.page, key(table, (page.class(p), 0), (old[p], new[p]))) == Some(true);
         page.processes().all(known)
     }
 
     /// Keeps for [`Judge::steps_known`] that all two-state properties hold of this step.
-    pub fn steps_hold(&mut self, page: Page, old: &[u32], new: &[u32]) {
+    pub fn steps_hold(&mut self, page: VerdictKey, old: &[u32], new: &[u32]) {
         let table = self.tables[self.parts.len()];
         for p in page.processes() {
             self.verdicts.keep(page.page, key(table, (page.class(p), 0), (old[p], new[p])), true);
@@ -449,32 +449,34 @@ fn truth(d: Datum) -> Result<bool, Stuck> {
     }
 }
 
-fn is_state(kind: &Kind, params: &[String]) -> bool {
+fn is_state(kind: &SpecKind, params: &[String]) -> bool {
     match kind {
-        Kind::Property => params.len() == 1,
-        Kind::Invariant(_) | Kind::Progress { .. } | Kind::Termination | Kind::Initial => true,
+        SpecKind::Property => params.len() == 1,
+        SpecKind::Invariant(_) | SpecKind::Progress { .. } | SpecKind::Termination | SpecKind::Initial => true,
         _ => false,
     }
 }
 
-fn is_step(kind: &Kind, params: &[String]) -> bool {
-    matches!(kind, Kind::Lemma { .. }) || (*kind == Kind::Property && params.len() == 2)
+fn is_step(kind: &SpecKind, params: &[String]) -> bool {
+    matches!(kind, SpecKind::Lemma { .. }) || (*kind == SpecKind::Property && params.len() == 2)
 }
 
 /// `new.forall(|i| body)` where `body` reads only old[i] and new[i]: the variable and the body.
 fn each_process(spec: &SpecText) -> Option<(&str, &Expr)> {
     let Ok(body) = &spec.function.body else { return None };
-    let Node::Method(name, of, args) = &body.node else { return None };
-    let ("forall", Node::Var(_), [Expr { node: Node::Lambda(l), .. }]) = (name.as_str(), &of.node, args.as_slice()) else { return None };
+    let ExprNode::Method(name, of, args) = &body.node else { return None };
+    let ("forall", ExprNode::Var(_), [Expr { node: ExprNode::Lambda(l), .. }]) = (name.as_str(), &of.node, args.as_slice()) else {
+        return None;
+    };
     let [(Pat::Bind(i), _)] = l.params.as_slice() else { return None };
     let own = |e: &Expr| match &e.node {
-        Node::Index(_, j) => matches!(&j.node, Node::Var(v) if v == i),
-        Node::Method(m, of, _) => {
-            let system = matches!(&of.node, Node::Var(v) if spec.function.params.contains(v));
+        ExprNode::Index(_, j) => matches!(&j.node, ExprNode::Var(v) if v == i),
+        ExprNode::Method(m, of, _) => {
+            let system = matches!(&of.node, ExprNode::Var(v) if spec.function.params.contains(v));
             !system || ["n", "round", "phase", "parameters", "coordinator"].contains(&m.as_str())
         }
-        Node::Lambda(_) | Node::Let(..) | Node::LetCond(..) | Node::Match(..) | Node::Call(..) => {
-            matches!(&e.node, Node::Call(f, _) if f == "implies")
+        ExprNode::Lambda(_) | ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) | ExprNode::Call(..) => {
+            matches!(&e.node, ExprNode::Call(f, _) if f == "implies")
         }
         _ => true,
     };

@@ -19,15 +19,15 @@ pub mod fault;
 mod formula;
 mod hash;
 pub mod induct;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 mod joint;
 mod judge;
 mod live;
 pub mod mutants;
 pub mod options;
-#[cfg(not(feature = "canaries"))]
-mod planted;
-#[cfg(feature = "canaries")]
-pub mod planted;
 mod predicate;
 mod quorums;
 pub mod run;

@@ -18,7 +18,7 @@ use crate::joint::{Numbered, Trouble};
 use crate::judge::Judge;
 use crate::step::Stepper;
 use cycle::recurring;
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
 pub struct Phases {
@@ -106,10 +106,11 @@ impl Liveness {
         let a = stepper.set.machine.algorithm();
         let stages = phases.good.len();
         let at_end = |stage: usize| {
-            let spec = move |k: &Kind| matches!(k, Kind::Progress { stage: s, before } if *s == stage && before.is_empty());
+            let spec = move |k: &SpecKind| matches!(k, SpecKind::Progress { stage: s, before } if *s == stage && before.is_empty());
             a.specs.iter().enumerate().filter(move |(_, s)| spec(&s.kind)).map(|(k, _)| k).collect::<Vec<_>>()
         };
-        let terminations: Vec<usize> = a.specs.iter().enumerate().filter(|(_, s)| s.kind == Kind::Termination).map(|(k, _)| k).collect();
+        let terminations: Vec<usize> =
+            a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Termination).map(|(k, _)| k).collect();
         let boundary: Vec<usize> =
             (0..explored.states.len()).filter(|k| stepper.round(explored.states.row(*k)).is_multiple_of(stepper.rounds)).collect();
         let room = |stepper: &Stepper<'_>, row: &[u32]| !stepper.set.facts.uses_round || stepper.round(row) + stepper.rounds <= rounds;
@@ -236,8 +237,8 @@ impl Liveness {
             let layer = layers.last().expect("the first layer was pushed");
             let next = advance(stepper, &layer.rows, &explored.firsts, rule)?;
             let last = k + 1 == rules.len();
-            let waypoint = |kind: &Kind| match kind {
-                Kind::Progress { stage: s, before } => stage == Some(*s) && !last && before.contains(&a.rounds[k + 1].name),
+            let waypoint = |kind: &SpecKind| match kind {
+                SpecKind::Progress { stage: s, before } => stage == Some(*s) && !last && before.contains(&a.rounds[k + 1].name),
                 _ => false,
             };
             let due: Vec<usize> =

@@ -27,7 +27,7 @@ pub use surface::surface;
 
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
-use heardof_core::ir::{Algorithm, Expr, Function, Node, Op, Pos};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
 use operators::{Change, Role, propose};
 use scope::{Part, Scope};
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,7 +89,7 @@ fn called(algorithm: &Algorithm, functions: Vec<&Function>) -> BTreeSet<usize> {
     while let Some(function) = open.pop() {
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
-            if let Node::Call(name, _) | Node::Method(name, ..) = &e.node
+            if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
                 && let Some(k) = algorithm.functions.iter().position(|f| f.name == *name)
                 && found.insert(k)
             {
@@ -138,7 +138,7 @@ struct Site {
     path: Vec<usize>,
     number: usize,
     at: Pos,
-    before: Node,
+    before: ExprNode,
     change: Change,
 }
 
@@ -167,13 +167,13 @@ impl<'a> Finder<'a> {
         self.look(e, role);
         let scope = self.scope.vars.len();
         match &e.node {
-            Node::If(c, a, b) => {
+            ExprNode::If(c, a, b) => {
                 self.child(0, c, Role::Other);
                 self.child(1, a, role.of_branch());
                 self.scope.vars.truncate(scope);
                 self.child(2, b, role.of_branch());
             }
-            Node::Match(of, arms) => {
+            ExprNode::Match(of, arms) => {
                 self.child(0, of, Role::Other);
                 let sort = self.scope.sort(of);
                 let mut k = 1;
@@ -188,13 +188,13 @@ impl<'a> Finder<'a> {
                     self.scope.vars.truncate(scope);
                 }
             }
-            Node::Lambda(l) => {
+            ExprNode::Lambda(l) => {
                 for (k, (pat, _)) in l.params.iter().enumerate() {
                     self.scope.bind(pat, l.sorts.get(k));
                 }
                 self.child(0, &l.body, Role::Other);
             }
-            Node::LetCond(pat, of) | Node::Let(pat, of) => {
+            ExprNode::LetCond(pat, of) | ExprNode::Let(pat, of) => {
                 self.child(0, of, Role::Other);
                 let sort = self.scope.sort(of);
                 self.scope.bind(pat, sort.as_ref());
@@ -202,13 +202,13 @@ impl<'a> Finder<'a> {
                 self.at = outer;
                 return;
             }
-            Node::Set(place, value) => {
+            ExprNode::Set(place, value) => {
                 self.child(0, place, Role::Place);
                 // A whole right side is replaced together with its assignment, parts of it by themselves.
-                let whole = matches!(value.node, Node::Var(_) | Node::Field(..));
+                let whole = matches!(value.node, ExprNode::Var(_) | ExprNode::Field(..));
                 self.child(1, value, if whole { Role::Other } else { Role::Value });
             }
-            Node::Op(op @ (Op::And | Op::Or), a, b) => {
+            ExprNode::Op(op @ (Op::And | Op::Or), a, b) => {
                 self.child(0, a, Role::Link(*op));
                 self.child(1, b, Role::Link(*op));
                 self.at = outer;
@@ -252,12 +252,12 @@ impl Role {
     /// The role of child `k` of `e`, which has this role.
     fn of_part(self, e: &Expr, k: usize, scope: &Scope<'_>) -> Role {
         match &e.node {
-            Node::Variant(..) | Node::Tuple(_) | Node::Struct(..) if matches!(self, Role::Value | Role::Body) => Role::Value,
-            Node::Call(name, _) => match (name.as_str(), k) {
+            ExprNode::Variant(..) | ExprNode::Tuple(_) | ExprNode::Struct(..) if matches!(self, Role::Value | Role::Body) => Role::Value,
+            ExprNode::Call(name, _) => match (name.as_str(), k) {
                 ("broadcast", 0) | ("to" | "to_all", 1) if matches!(scope.part, Part::Send(_)) => Role::Value,
                 _ => Role::Other,
             },
-            Node::Block(es) if self == Role::Value && k + 1 == es.len() => Role::Value,
+            ExprNode::Block(es) if self == Role::Value && k + 1 == es.len() => Role::Value,
             _ => Role::Other,
         }
     }
@@ -305,8 +305,8 @@ impl Collector<'_> {
 impl Site {
     /// `44:12: before → after`
     fn place(&self) -> String {
-        let shown = |node: &Node| match node {
-            Node::Unit => "{}".to_string(),
+        let shown = |node: &ExprNode| match node {
+            ExprNode::Unit => "{}".to_string(),
             node => surface(&Expr::new(node.clone())),
         };
         let (before, after) = self.change.shown.clone().unwrap_or_else(|| (shown(&self.before), shown(&self.change.new)));

@@ -6,7 +6,7 @@ use crate::fault::possible;
 use crate::hash::FastMap;
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::ops::RangeInclusive;
@@ -150,7 +150,7 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
     let mut classes: FastMap<(Vec<usize>, Datum), ()> = FastMap::default();
     for d in all {
         let mut admissible = true;
-        for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == Kind::Resilience) {
+        for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience) {
             let holds = machine.holds(k, Subject::Size(n, &d)).map_err(|why| CheckError::Stuck { function: spec.name.clone(), why })?;
             admissible &= holds;
         }

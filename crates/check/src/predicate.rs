@@ -5,7 +5,7 @@
 //! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Expr, Kind, Node, Op, Pat, Speaks, SpecText};
+use heardof_core::ir::{Expr, ExprNode, Op, Pat, Speaks, SpecKind, SpecText};
 use heardof_core::machine::interpreted::{Interpreted, evaluate};
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::system::SystemData;
@@ -72,7 +72,7 @@ impl Rule {
             }
             let names = spec.function.params.clone();
             let ho = names.last().ok_or_else(|| unsupported("has no parameter".into()))?.clone();
-            rule.coins |= body.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "coin"));
+            rule.coins |= body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin"));
             rule.written.push(Part::new(names.clone(), vec![], body.clone()));
             for part in conjuncts(body) {
                 rule.add(&names, &ho, part);
@@ -94,17 +94,17 @@ impl Rule {
 
     fn add(&mut self, names: &[String], ho: &str, part: &Expr) {
         let make = |vars: Vec<String>, body: Expr| Part::new(names.to_vec(), vars, body);
-        let is_ho = |e: &Expr| matches!(&e.node, Node::Var(v) if v == ho);
+        let is_ho = |e: &Expr| matches!(&e.node, ExprNode::Var(v) if v == ho);
         if reads_only(part, ho, &[]) {
             self.one.push(make(vec![], part.clone()));
             return;
         }
-        if let Node::Method(name, of, args) = &part.node {
+        if let ExprNode::Method(name, of, args) = &part.node {
             if is_ho(of) && name == "uniform" {
                 self.uniform = true;
                 return;
             }
-            if let ([Expr { node: Node::Lambda(l), .. }], true) = (args.as_slice(), is_ho(of)) {
+            if let ([Expr { node: ExprNode::Lambda(l), .. }], true) = (args.as_slice(), is_ho(of)) {
                 let vars: Option<Vec<String>> = l.params.iter().map(|(p, _)| bound(p)).collect();
                 if let Some(vars) = vars {
                     if name == "forall" && reads_only(&l.body, ho, &vars) {
@@ -118,10 +118,12 @@ impl Rule {
                 }
             }
             // ho.kernel().contains(t): everybody hears t.
-            if name == "contains" && matches!(&of.node, Node::Method(m, k, _) if m == "kernel" && is_ho(k)) && reads_only(&args[0], ho, &[])
+            if name == "contains"
+                && matches!(&of.node, ExprNode::Method(m, k, _) if m == "kernel" && is_ho(k))
+                && reads_only(&args[0], ho, &[])
             {
                 let mut body = part.clone();
-                if let Node::Method(_, of, _) = &mut body.node {
+                if let ExprNode::Method(_, of, _) = &mut body.node {
                     **of = heard_by(ho, "p'");
                 }
                 self.one.push(make(vec!["p'".into()], body));
@@ -233,7 +235,7 @@ impl<'a> View<'a> {
 
 impl Part {
     fn new(names: Vec<String>, vars: Vec<String>, body: Expr) -> Self {
-        let reads_state = names.len() == 2 && body.any(&|e| matches!(&e.node, Node::Var(v) if *v == names[0]));
+        let reads_state = names.len() == 2 && body.any(&|e| matches!(&e.node, ExprNode::Var(v) if *v == names[0]));
         Part { names, vars, body, reads_state }
     }
     fn holds(&self, text: &Interpreted, view: View<'_>, pids: &[Pid]) -> Result<bool, Stuck> {
@@ -249,8 +251,8 @@ impl Part {
 /// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the `#[liveness]` ones that speak of it.
 pub fn of_round<'a>(specs: &'a [SpecText], round: &'a str, good_for: Option<usize>) -> impl Iterator<Item = &'a SpecText> {
     specs.iter().filter(move |s| match &s.kind {
-        Kind::Safety => true,
-        Kind::Liveness { rounds, stage } => {
+        SpecKind::Safety => true,
+        SpecKind::Liveness { rounds, stage } => {
             let here = rounds.is_empty() || rounds.iter().any(|r| r == round);
             good_for.is_some_and(|good| here && stage.is_none_or(|s| s == good))
         }
@@ -265,8 +267,8 @@ pub fn set_of(mask: u64) -> Set<Pid> {
 
 fn conjuncts(e: &Expr) -> Vec<&Expr> {
     match &e.node {
-        Node::Op(Op::And, a, b) => conjuncts(a).into_iter().chain(conjuncts(b)).collect(),
-        Node::Block(es) if es.len() == 1 => conjuncts(&es[0]),
+        ExprNode::Op(Op::And, a, b) => conjuncts(a).into_iter().chain(conjuncts(b)).collect(),
+        ExprNode::Block(es) if es.len() == 1 => conjuncts(&es[0]),
         _ => vec![e],
     }
 }
@@ -282,14 +284,14 @@ fn bound(p: &Pat) -> Option<String> {
 /// Whether the heard-of sets and coins in `e` are only those of `vars`.
 fn reads_only(e: &Expr, ho: &str, vars: &[String]) -> bool {
     match &e.node {
-        Node::Method(m, of, args) if matches!(&of.node, Node::Var(v) if v == ho) => match m.as_str() {
-            "of" | "safe" | "coin" => matches!(&args[0].node, Node::Var(v) if vars.contains(v)),
+        ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == ho) => match m.as_str() {
+            "of" | "safe" | "coin" => matches!(&args[0].node, ExprNode::Var(v) if vars.contains(v)),
             "n" | "round" | "phase" | "coordinator" | "parameters" | "kernel_before" => true,
             _ => false,
         },
-        Node::Var(v) => v != ho,
-        Node::Let(..) | Node::LetCond(..) | Node::Match(..) => false,
-        Node::Lambda(l) => l.params.iter().all(|(p, _)| bound(p).is_some_and(|v| !vars.contains(&v))) && reads_only(&l.body, ho, vars),
+        ExprNode::Var(v) => v != ho,
+        ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) => false,
+        ExprNode::Lambda(l) => l.params.iter().all(|(p, _)| bound(p).is_some_and(|v| !vars.contains(&v))) && reads_only(&l.body, ho, vars),
         _ => e.children().into_iter().all(|c| reads_only(c, ho, vars)),
     }
 }
@@ -298,37 +300,37 @@ fn reads_only(e: &Expr, ho: &str, vars: &[String]) -> bool {
 fn reads_kernel_only(part: &Expr, ho: &str) -> bool {
     const FIXED: [&str; 6] = ["kernel", "kernel_before", "n", "parameters", "round", "phase"];
     match &part.node {
-        Node::Var(v) => v != ho,
-        Node::Method(m, of, args) if args.is_empty() && FIXED.contains(&m.as_str()) => {
-            matches!(&of.node, Node::Var(v) if v == ho) || reads_kernel_only(of, ho)
+        ExprNode::Var(v) => v != ho,
+        ExprNode::Method(m, of, args) if args.is_empty() && FIXED.contains(&m.as_str()) => {
+            matches!(&of.node, ExprNode::Var(v) if v == ho) || reads_kernel_only(of, ho)
         }
         _ => part.children().into_iter().all(|e| reads_kernel_only(e, ho)),
     }
 }
 
 fn heard_by(ho: &str, p: &str) -> Expr {
-    let var = |v: &str| Expr::new(Node::Var(v.into()));
-    Expr::new(Node::Method("of".into(), Box::new(var(ho)), vec![var(p)]))
+    let var = |v: &str| Expr::new(ExprNode::Var(v.into()));
+    Expr::new(ExprNode::Method("of".into(), Box::new(var(ho)), vec![var(p)]))
 }
 
 /// `k * ho.min_len() > e` or `ho.min_len() == ho.n()` as a condition on each process; `None` if `min_len` stands where it is not monotone.
 fn min_len_for_each(part: &Expr, ho: &str) -> Option<Expr> {
     fn is_min_len(e: &Expr, ho: &str) -> bool {
-        matches!(&e.node, Node::Method(m, of, _) if m == "min_len" && matches!(&of.node, Node::Var(v) if v == ho))
+        matches!(&e.node, ExprNode::Method(m, of, _) if m == "min_len" && matches!(&of.node, ExprNode::Var(v) if v == ho))
     }
     fn monotone(e: &Expr, ho: &str) -> bool {
         is_min_len(e, ho)
             || match &e.node {
-                Node::Op(Op::Mul, a, b) => {
-                    let factor = |e: &Expr| matches!(e.node, Node::Nat(_));
+                ExprNode::Op(Op::Mul, a, b) => {
+                    let factor = |e: &Expr| matches!(e.node, ExprNode::Nat(_));
                     (factor(a) && monotone(b, ho)) || (factor(b) && monotone(a, ho))
                 }
-                Node::Op(Op::Add, a, b) => (monotone(a, ho) && reads_only(b, ho, &[])) || (monotone(b, ho) && reads_only(a, ho, &[])),
+                ExprNode::Op(Op::Add, a, b) => (monotone(a, ho) && reads_only(b, ho, &[])) || (monotone(b, ho) && reads_only(a, ho, &[])),
                 _ => false,
             }
     }
-    let Node::Op(op, a, b) = &part.node else { return None };
-    let is_n = |e: &Expr| matches!(&e.node, Node::Method(m, of, _) if m == "n" && matches!(&of.node, Node::Var(v) if v == ho));
+    let ExprNode::Op(op, a, b) = &part.node else { return None };
+    let is_n = |e: &Expr| matches!(&e.node, ExprNode::Method(m, of, _) if m == "n" && matches!(&of.node, ExprNode::Var(v) if v == ho));
     let fits = match op {
         // None is larger, so that this is `>=`.
         Op::Eq => (is_min_len(a, ho) && is_n(b)) || (is_min_len(b, ho) && is_n(a)),
@@ -342,7 +344,7 @@ fn min_len_for_each(part: &Expr, ho: &str) -> Option<Expr> {
     let mut body = part.clone();
     body.walk_mut(&mut |e| {
         if is_min_len(e, ho) {
-            e.node = Node::Method("len".into(), Box::new(heard_by(ho, "p'")), vec![]);
+            e.node = ExprNode::Method("len".into(), Box::new(heard_by(ho, "p'")), vec![]);
         }
     });
     Some(body)
@@ -354,12 +356,12 @@ fn only_process(part: &Expr, ho: &str) -> Option<Expr> {
     let mut others = false;
     fn visit<'a>(e: &'a Expr, ho: &str, terms: &mut Vec<&'a Expr>, others: &mut bool) {
         match &e.node {
-            Node::Method(m, of, args) if matches!(&of.node, Node::Var(v) if v == ho) => match m.as_str() {
+            ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == ho) => match m.as_str() {
                 "of" | "safe" | "coin" => terms.push(&args[0]),
                 "n" | "round" | "phase" | "coordinator" | "parameters" | "kernel_before" => {}
                 _ => *others = true,
             },
-            Node::Var(v) if v == ho => *others = true,
+            ExprNode::Var(v) if v == ho => *others = true,
             _ => e.children().into_iter().for_each(|c| visit(c, ho, terms, others)),
         }
     }
@@ -370,6 +372,6 @@ fn only_process(part: &Expr, ho: &str) -> Option<Expr> {
         e
     };
     let first = terms.first().map(|t| strip(t))?;
-    let closed = reads_only(&first, ho, &[]) && !first.any(&|e| matches!(&e.node, Node::Var(v) if v != ho));
+    let closed = reads_only(&first, ho, &[]) && !first.any(&|e| matches!(&e.node, ExprNode::Var(v) if v != ho));
     (!others && closed && terms.iter().all(|t| strip(t) == first)).then_some(first)
 }

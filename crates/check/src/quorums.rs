@@ -7,7 +7,7 @@
 //! both missed by least at n = 7, as 3 · 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
 
 use crate::options::MAX_N;
-use heardof_core::ir::{Algorithm, Expr, Node, Op};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Op};
 
 /// `x > n · part / whole`, or `>=` if not `strict`; or the opposite of one of these.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,8 +35,8 @@ pub fn tightest(a: &Algorithm) -> Option<usize> {
 }
 
 fn threshold(e: &Expr) -> Option<Threshold> {
-    let Node::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else { return None };
-    let has_n = |e: &Expr| e.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "n"));
+    let ExprNode::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else { return None };
+    let has_n = |e: &Expr| e.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "n"));
     let (count, n, strict) = match (has_n(left), has_n(right)) {
         (false, true) => (left, right, matches!(op, Op::Gt | Op::Le)),
         (true, false) => (right, left, matches!(op, Op::Lt | Op::Ge)),
@@ -56,22 +56,22 @@ fn divisor(a: u64, b: u64) -> u64 {
 /// `k * e / m` as (k, m), where `e` is the number of processes or, if not `of_n`, anything without a factor.
 fn fraction(e: &Expr, of_n: bool) -> Option<(u64, u64)> {
     match &e.node {
-        Node::Op(Op::Mul, a, b) => {
+        ExprNode::Op(Op::Mul, a, b) => {
             let (k, rest) = match (&a.node, &b.node) {
-                (Node::Nat(k), _) => (*k, b),
-                (_, Node::Nat(k)) => (*k, a),
+                (ExprNode::Nat(k), _) => (*k, b),
+                (_, ExprNode::Nat(k)) => (*k, a),
                 _ => return None,
             };
             let (times, parts) = fraction(rest, of_n)?;
             Some((times.checked_mul(k)?, parts))
         }
-        Node::Op(Op::Div, a, b) => {
-            let Node::Nat(m) = b.node else { return None };
+        ExprNode::Op(Op::Div, a, b) => {
+            let ExprNode::Nat(m) = b.node else { return None };
             let (times, parts) = fraction(a, of_n)?;
             Some((times, parts.checked_mul(m)?))
         }
-        Node::Method(m, ..) if of_n => (m == "n").then_some((1, 1)),
-        Node::Method(..) | Node::Var(_) if !of_n => Some((1, 1)),
+        ExprNode::Method(m, ..) if of_n => (m == "n").then_some((1, 1)),
+        ExprNode::Method(..) | ExprNode::Var(_) if !of_n => Some((1, 1)),
         _ => None,
     }
 }

@@ -18,7 +18,7 @@ use crate::text::Facts;
 use assemble::{assemble, smallest_of_each};
 use glance::glance;
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid, Set};
 use shown::{show_failure, show_found};
@@ -173,8 +173,8 @@ pub(crate) fn rules(a: &Algorithm, stage: Option<usize>, first_number: u32) -> R
 
 /// The rules of any phase and of the good phases of every stage.
 pub(crate) fn phases(a: &Algorithm) -> Result<Phases, CheckError> {
-    let live = a.specs.iter().any(|s| matches!(s.kind, Kind::Liveness { .. }));
-    let stages = a.specs.iter().filter_map(|s| if let Kind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max();
+    let live = a.specs.iter().any(|s| matches!(s.kind, SpecKind::Liveness { .. }));
+    let stages = a.specs.iter().filter_map(|s| if let SpecKind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max();
     let rounds = a.rounds.len() as u32;
     let stages = if live { stages.unwrap_or(1) } else { 0 };
     let good = (1..=stages).map(|stage| rules(a, Some(stage), rounds * stage as u32)).collect::<Result<_, _>>()?;

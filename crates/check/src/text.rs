@@ -6,10 +6,10 @@
 //!
 //! What has no text (`#[native]`) may read anything: then rounds are told apart and nobody is renamed.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use heardof_core::ir::sorts::ordered;
 use heardof_core::ir::widths::counts_in_words;
-use heardof_core::ir::{Algorithm, Boundary, Expr, Function, Kind, Node, Pat, Speaks};
+use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Function, Pat, Speaks, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
@@ -54,7 +54,7 @@ impl Unread {
         // A helper may be called from anywhere.
         let helper = a.functions.iter().find(native).map(|f| f.name.clone());
         let init = Some(&a.init).filter(native).map(|f| f.name.clone());
-        let specs = a.specs.iter().filter(|s| s.kind != Kind::Resilience).map(|s| &s.function);
+        let specs = a.specs.iter().filter(|s| s.kind != SpecKind::Resilience).map(|s| &s.function);
         let spec = specs.into_iter().find(native).map(|f| f.name.clone());
         Unread { process: init.or(round).or(helper.clone()), spec: spec.or(helper) }
     }
@@ -74,12 +74,12 @@ fn nodes<'a>(a: &'a Algorithm, visit: &mut dyn FnMut(&'a Function, &'a Expr)) {
 
 fn calls(a: &Algorithm, names: &[&str]) -> bool {
     let mut found = false;
-    nodes(a, &mut |_, e| found |= matches!(&e.node, Node::Method(m, ..) if names.contains(&m.as_str())));
+    nodes(a, &mut |_, e| found |= matches!(&e.node, ExprNode::Method(m, ..) if names.contains(&m.as_str())));
     found
 }
 
 fn mentions(e: &Expr, var: &str) -> bool {
-    e.any(&|e| matches!(&e.node, Node::Var(v) if v == var))
+    e.any(&|e| matches!(&e.node, ExprNode::Var(v) if v == var))
 }
 
 impl Facts {
@@ -91,7 +91,7 @@ impl Facts {
             None => true,
             Some(f) => f.body.as_ref().map_or(true, |body| f.params.first().is_some_and(|phase| mentions(body, phase))),
         };
-        let split = unread.spec.is_none() && (first_apart(a) || planted(Bug::FirstApart));
+        let split = unread.spec.is_none() && (first_apart(a) || injected(Bug::FirstApart));
         Facts {
             // A counter in the state may grow in every round, and then there is no end of states.
             uses_round: unread.any().is_some()
@@ -152,36 +152,36 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
 }
 
 fn leader_at_boundary(a: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, Node::Method(m, ..) if m == "coordinator");
+    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "coordinator");
     let first = |rounds: &[String]| a.rounds.first().is_some_and(|r| rounds.contains(&r.name));
-    let due = |kind: &Kind| match kind {
-        Kind::Property | Kind::Lemma { .. } | Kind::Initial | Kind::Termination | Kind::Helper => true,
-        Kind::Invariant(Boundary::Phase | Boundary::Always) => true,
-        Kind::Invariant(Boundary::Before(rounds)) => first(rounds),
-        Kind::Progress { before, .. } => before.is_empty() || first(before),
-        Kind::Safety | Kind::Liveness { .. } | Kind::Resilience => false,
+    let due = |kind: &SpecKind| match kind {
+        SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Initial | SpecKind::Termination | SpecKind::Helper => true,
+        SpecKind::Invariant(Boundary::Phase | Boundary::Always) => true,
+        SpecKind::Invariant(Boundary::Before(rounds)) => first(rounds),
+        SpecKind::Progress { before, .. } => before.is_empty() || first(before),
+        SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Resilience => false,
     };
     let specs = a.specs.iter().filter(|s| due(&s.kind)).map(|s| &s.function);
     specs.chain(&a.functions).any(|f| f.body.as_ref().is_ok_and(|b| b.any(&asks)))
 }
 
 fn uses_kernel(a: &Algorithm) -> bool {
-    let in_spec = |kind: &Kind, f: &Function| {
+    let in_spec = |kind: &SpecKind, f: &Function| {
         let Ok(body) = &f.body else { return false };
-        let predicate = matches!(kind, Kind::Safety | Kind::Liveness { .. });
+        let predicate = matches!(kind, SpecKind::Safety | SpecKind::Liveness { .. });
         let system = if predicate && f.params.len() == 1 { None } else { f.params.first() };
         body.any(&|e| match &e.node {
-            Node::Method(m, of, _) if m == "kernel" => !predicate || matches!(&of.node, Node::Var(v) if Some(v) == system),
-            Node::Method(m, ..) => m == "kernel_before",
+            ExprNode::Method(m, of, _) if m == "kernel" => !predicate || matches!(&of.node, ExprNode::Var(v) if Some(v) == system),
+            ExprNode::Method(m, ..) => m == "kernel_before",
             _ => false,
         })
     };
-    let in_helper = a.functions.iter().any(|f| in_spec(&Kind::Helper, f));
+    let in_helper = a.functions.iter().any(|f| in_spec(&SpecKind::Helper, f));
     in_helper || a.specs.iter().any(|s| in_spec(&s.kind, &s.function))
 }
 
 fn asymmetric(a: &Algorithm) -> Option<String> {
-    if planted(Bug::Renamed) {
+    if injected(Bug::Renamed) {
         return None;
     }
     let holds_pid = |sort: &Sort| sort.any(&|s| *s == Sort::Pid);
@@ -212,11 +212,11 @@ fn names_parameters(a: &Algorithm) -> bool {
         Sort::Struct(_, fields) => fields.iter().any(|(name, sort)| name == field && !holds_pid(sort)),
         _ => false,
     };
-    let is_parameters = |e: &Expr| matches!(&e.node, Node::Method(m, ..) if m == "parameters");
+    let is_parameters = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "parameters");
     let (mut read, mut read_harmlessly) = (0, 0);
     nodes(a, &mut |_, e| {
         read += usize::from(is_parameters(e));
-        read_harmlessly += usize::from(matches!(&e.node, Node::Field(of, field) if is_parameters(of) && harmless(field)));
+        read_harmlessly += usize::from(matches!(&e.node, ExprNode::Field(of, field) if is_parameters(of) && harmless(field)));
     });
     read > read_harmlessly
 }
@@ -225,7 +225,7 @@ fn names_parameters(a: &Algorithm) -> bool {
 /// a quantifier and used for nothing else (as an index, in `i == j`, as an element of a set); and no system is given away, to a helper say,
 /// whose reads would have to be followed.
 fn first_apart(a: &Algorithm) -> bool {
-    let asks = |body: &Expr| body.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "initially"));
+    let asks = |body: &Expr| body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"));
     let bodies = a.specs.iter().map(|s| &s.function).chain(&a.functions).filter_map(|f| f.body.as_ref().ok());
     if !bodies.into_iter().any(asks) {
         return true;
@@ -248,8 +248,8 @@ fn systems(speaks: Speaks, params: &[String]) -> &[String] {
 fn gives_away(e: &Expr, systems: &[String]) -> bool {
     let is_system = |e: &Expr| variable(e).is_some_and(|v| systems.iter().any(|s| s == v));
     match &e.node {
-        Node::Method(_, of, args) if is_system(of) => args.iter().any(|arg| gives_away(arg, systems)),
-        Node::Index(of, at) if is_system(of) => gives_away(at, systems),
+        ExprNode::Method(_, of, args) if is_system(of) => args.iter().any(|arg| gives_away(arg, systems)),
+        ExprNode::Index(of, at) if is_system(of) => gives_away(at, systems),
         _ => is_system(e) || e.children().into_iter().any(|child| gives_away(child, systems)),
     }
 }
@@ -259,19 +259,19 @@ fn only_first(body: &Expr, systems: &[String]) -> bool {
     // How often each name is bound, and how often of it by a quantifier over all processes.
     let (mut bound, mut ranging) = (vec![], vec![]);
     body.walk(&mut |e| match &e.node {
-        Node::Method(m, _, args) if m == "initially" => match args.first().and_then(variable) {
+        ExprNode::Method(m, _, args) if m == "initially" => match args.first().and_then(variable) {
             Some(v) => firsts.push(v),
             None => apart = false,
         },
-        Node::Method(m, of, args) if ["forall", "exists", "forall_pairs", "count", "image", "join"].contains(&m.as_str()) => {
+        ExprNode::Method(m, of, args) if ["forall", "exists", "forall_pairs", "count", "image", "join"].contains(&m.as_str()) => {
             let of_system = variable(of).is_some_and(|v| systems.iter().any(|s| s == v));
-            if let (true, Some(Expr { node: Node::Lambda(l), .. })) = (of_system, args.first()) {
+            if let (true, Some(Expr { node: ExprNode::Lambda(l), .. })) = (of_system, args.first()) {
                 l.params.iter().for_each(|(p, _)| names(p, &mut ranging));
             }
         }
-        Node::Lambda(l) => l.params.iter().for_each(|(p, _)| names(p, &mut bound)),
-        Node::Let(p, _) | Node::LetCond(p, _) => names(p, &mut bound),
-        Node::Match(_, arms) => arms.iter().for_each(|arm| names(&arm.pat, &mut bound)),
+        ExprNode::Lambda(l) => l.params.iter().for_each(|(p, _)| names(p, &mut bound)),
+        ExprNode::Let(p, _) | ExprNode::LetCond(p, _) => names(p, &mut bound),
+        ExprNode::Match(_, arms) => arms.iter().for_each(|arm| names(&arm.pat, &mut bound)),
         _ => {}
     });
     let mentions = |v: &str| {
@@ -299,7 +299,7 @@ pub fn names<'a>(pat: &'a Pat, found: &mut Vec<&'a str>) {
 
 fn variable(e: &Expr) -> Option<&str> {
     match &e.node {
-        Node::Var(v) => Some(v),
+        ExprNode::Var(v) => Some(v),
         _ => None,
     }
 }
@@ -307,7 +307,7 @@ fn variable(e: &Expr) -> Option<&str> {
 /// Whether `initially` occurs only under `exists`, `forall` and `forall_pairs`, for which multiplicity does not matter.
 fn first_only_quantified(body: &Expr) -> bool {
     !body.any(&|e| {
-        let counted = matches!(&e.node, Node::Method(m, ..) if ["count", "set", "image", "join"].contains(&m.as_str()));
-        counted && e.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "initially"))
+        let counted = matches!(&e.node, ExprNode::Method(m, ..) if ["count", "set", "image", "join"].contains(&m.as_str()));
+        counted && e.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"))
     })
 }

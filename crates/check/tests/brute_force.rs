@@ -9,7 +9,7 @@ use heardof_check::mutants::generate;
 use heardof_check::{Options, Report, Values, check, induction};
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::parse_functions;
-use heardof_core::ir::{Algorithm, Function, Kind, Speaks, SpecText};
+use heardof_core::ir::{Algorithm, Function, Speaks, SpecKind, SpecText};
 use heardof_core::machine::{Interpreted, Machine, Native};
 use heardof_core::{Datum, Described, Faults, Phase, Sort, describe};
 use std::collections::BTreeSet;
@@ -238,11 +238,11 @@ fn described<P: Described>() -> Algorithm {
 }
 
 /// `a` with one more specification function.
-fn with(mut a: Algorithm, kind: Kind, text: &str) -> Algorithm {
+fn with(mut a: Algorithm, kind: SpecKind, text: &str) -> Algorithm {
     let function = function(text);
     let speaks = match (&kind, function.params.len()) {
-        (Kind::Safety | Kind::Liveness { .. }, 1) => Speaks::Heard,
-        (Kind::Safety | Kind::Liveness { .. }, _) => Speaks::StateHeard,
+        (SpecKind::Safety | SpecKind::Liveness { .. }, 1) => Speaks::Heard,
+        (SpecKind::Safety | SpecKind::Liveness { .. }, _) => Speaks::StateHeard,
         (_, 1) => Speaks::State,
         _ => Speaks::Step,
     };
@@ -261,10 +261,10 @@ fn led_by_parameter(update: &str) -> Algorithm {
     a.specs.retain(|s| ["agreement", "irrevocability"].contains(&s.name.as_str()));
     let unanimous = "(fn unanimous (s) (call implies (field (index s (field (method parameters s) manager)) vote) \
                      (method forall s (lam (i) (field (index s i) vote)))))";
-    let a = with(a, Kind::Property, unanimous);
+    let a = with(a, SpecKind::Property, unanimous);
     let text = "(fn of_the_manager (s) (method forall s (lam (i) (call implies (method is_some (field (index s i) decision)) \
                 (method is (field (index s i) decision) (field (index s (field (method parameters s) manager)) vote))))))";
-    with(a, Kind::Property, text)
+    with(a, SpecKind::Property, text)
 }
 
 /// Who starts with `false` may abort, others may not: a property of a process and its own first state. The local state forgets it.
@@ -286,7 +286,7 @@ fn remembering(property: &str) -> Algorithm {
     if property.contains("voted") {
         a.functions.push(function("(fn voted (s k) (field (method initially s k) vote))"));
     }
-    with(a, Kind::Property, &format!("(fn own (s) (method forall s (lam (i) {property})))"))
+    with(a, SpecKind::Property, &format!("(fn own (s) (method forall s (lam (i) {property})))"))
 }
 
 /// Texts that tell processes apart, or relate them, in ways that are easy to overlook.
@@ -318,9 +318,15 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
         (method is_subset (method of ho p) (method kernel_before ho))))))";
     let heard_by_all = "(fn heard_by_all (ho) (op > (op * 2 (method len (method kernel ho))) (method n ho)))";
     vec![
-        ("a predicate on the kernel alone", with(described::<OneThirdRule<u8>>(), Kind::Safety, heard_by_all), false, false, 1),
-        ("a predicate on the kernel and one on each", with(described::<FloodMin<u8>>(), Kind::Safety, heard_by_all), true, true, 3),
-        ("a predicate on the kernel and one on pairs", with(described::<UniformVoting<u8>>(), Kind::Safety, heard_by_all), false, false, 1),
+        ("a predicate on the kernel alone", with(described::<OneThirdRule<u8>>(), SpecKind::Safety, heard_by_all), false, false, 1),
+        ("a predicate on the kernel and one on each", with(described::<FloodMin<u8>>(), SpecKind::Safety, heard_by_all), true, true, 3),
+        (
+            "a predicate on the kernel and one on pairs",
+            with(described::<UniformVoting<u8>>(), SpecKind::Safety, heard_by_all),
+            false,
+            false,
+            1,
+        ),
         ("first and current state linked by ==", linked(by_eq), false, false, 1),
         ("first and current state linked by a set", linked(by_set), false, false, 1),
         ("first and current state linked by a helper", linked(by_helper), false, false, 1),
@@ -329,7 +335,7 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
             "a predicate that names a process of the parameters",
             with(
                 led_by_parameter(&from_manager(manager)),
-                Kind::Safety,
+                SpecKind::Safety,
                 "(fn heard (ho) (method contains (method of ho (field (method parameters ho) manager)) (field (method parameters ho) manager)))",
             ),
             false,
@@ -337,11 +343,11 @@ fn traps() -> Vec<(&'static str, Algorithm, bool, bool, usize)> {
             1,
         ),
         ("its own message", led_by_parameter(&from_manager("(method id ctx)")), false, false, 1),
-        ("the coordinator after the last phase", with(described::<LastVoting<u8>>(), Kind::Property, unled), true, false, 1),
-        ("the coordinator in a property", with(described::<LastVoting<u8>>(), Kind::Property, led), true, false, 1),
-        ("the coordinator of the first phase", with(described::<LastVoting<u8>>(), Kind::Property, led_at_the_end), true, false, 1),
-        ("a predicate on pairs that reads the state", with(described::<OneThirdRule<u8>>(), Kind::Safety, &related), false, false, 1),
-        ("a predicate on pairs that reads the kernel", with(described::<FloodMin<u8>>(), Kind::Safety, kernel), true, true, 3),
+        ("the coordinator after the last phase", with(described::<LastVoting<u8>>(), SpecKind::Property, unled), true, false, 1),
+        ("the coordinator in a property", with(described::<LastVoting<u8>>(), SpecKind::Property, led), true, false, 1),
+        ("the coordinator of the first phase", with(described::<LastVoting<u8>>(), SpecKind::Property, led_at_the_end), true, false, 1),
+        ("a predicate on pairs that reads the state", with(described::<OneThirdRule<u8>>(), SpecKind::Safety, &related), false, false, 1),
+        ("a predicate on pairs that reads the kernel", with(described::<FloodMin<u8>>(), SpecKind::Safety, kernel), true, true, 3),
     ]
 }
 
@@ -370,7 +376,7 @@ fn traps_are_seen() {
 
 /// The text with one invariant left out, each in turn; and whole.
 fn with_fewer_invariants(a: &Algorithm) -> Vec<(String, Algorithm)> {
-    let invariants = (0..a.specs.len()).filter(|k| matches!(a.specs[*k].kind, Kind::Invariant(_)));
+    let invariants = (0..a.specs.len()).filter(|k| matches!(a.specs[*k].kind, SpecKind::Invariant(_)));
     let without = |k: usize| {
         let mut fewer = a.clone();
         let spec = fewer.specs.remove(k);
@@ -395,7 +401,7 @@ fn induction_is_that_of_brute_force() {
             for reduce in [false, true] {
                 let found = induction(&machine, &options(2, case.phases, reduce, false), &|_, _| {}).expect(&name);
                 let about_safety =
-                    |property: &String| a.spec(property).is_some_and(|s| matches!(s.kind, Kind::Invariant(_) | Kind::Property));
+                    |property: &String| a.spec(property).is_some_and(|s| matches!(s.kind, SpecKind::Invariant(_) | SpecKind::Property));
                 let found: BTreeSet<String> = found.violations.into_iter().map(|v| v.property).filter(about_safety).collect();
                 if found != expected {
                     all.push(format!("{name}: reduce={reduce}: the twin finds {expected:?}, the checker {found:?}"));
@@ -417,9 +423,9 @@ fn forgetful() -> Algorithm {
         "(fn update (p mailbox ctx) (if (op == (method len mailbox) (method n ctx)) {steps} (set (field p vote) false)))"
     ));
     a.rounds[0].ready = None;
-    a.specs.retain(|s| s.kind == Kind::Termination);
+    a.specs.retain(|s| s.kind == SpecKind::Termination);
     let good = "(fn good (ho) (op == (method min_len ho) (method n ho)))";
-    let mut a = with(a, Kind::Liveness { rounds: vec![], stage: None }, good);
+    let mut a = with(a, SpecKind::Liveness { rounds: vec![], stage: None }, good);
     infer(&mut a).expect("the text has sorts");
     a
 }
@@ -439,7 +445,7 @@ fn good_phases_with_bad_ones_between_them_are_looked_at() {
 #[test]
 fn a_lemma_is_looked_at_in_every_step() {
     let frozen = "(fn frozen (old new) (method forall new (lam (i) (op == (field (index old i) x) (field (index new i) x)))))";
-    let mut a = with(described::<OneThirdRule<u8>>(), Kind::Lemma { rounds: vec![] }, frozen);
+    let mut a = with(described::<OneThirdRule<u8>>(), SpecKind::Lemma { rounds: vec![] }, frozen);
     infer(&mut a).expect("the text has sorts");
     let machine = Interpreted::new(a);
     let expected = BTreeSet::from(["frozen".to_string()]);

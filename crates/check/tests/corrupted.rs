@@ -5,7 +5,7 @@ use heardof_algorithms::{Ate, ByzantineBenOr, Ute};
 use heardof_check::{CheckError, Options, Report, check};
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::parse_functions;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Native};
 use heardof_core::{Datum, Described, describe};
 use std::ops::RangeInclusive;
@@ -13,7 +13,7 @@ use std::ops::RangeInclusive;
 /// The algorithm with another constraint on n and its parameters.
 fn constrained<P: Described>(constraint: &str) -> Interpreted {
     let mut a: Algorithm = describe::<P>().expect("every algorithm of the library has a description");
-    for spec in a.specs.iter_mut().filter(|s| s.kind == Kind::Resilience) {
+    for spec in a.specs.iter_mut().filter(|s| s.kind == SpecKind::Resilience) {
         spec.function = parse_functions(&format!("(fn {} (n p) {constraint})", spec.name)).expect("a function").remove(0);
     }
     infer(&mut a).expect("the text has sorts");

@@ -3,7 +3,7 @@
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_check::{CheckError, Options, check, check_until, induction};
 use heardof_core::ir::text::parse_functions;
-use heardof_core::ir::{Algorithm, Kind, Speaks, SpecText};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
 use heardof_core::{Datum, Described, describe};
 
@@ -12,7 +12,7 @@ fn described<P: Described>() -> Algorithm {
 }
 
 /// One-Third Rule with one more predicate.
-fn with(kind: Kind, speaks: Speaks, text: &str) -> Algorithm {
+fn with(kind: SpecKind, speaks: Speaks, text: &str) -> Algorithm {
     let mut a = described::<OneThirdRule<u64>>();
     let function = parse_functions(text).expect("the text is of the grammar").remove(0);
     a.specs.push(SpecText { name: function.name.clone(), kind, speaks, problem: None, doc: String::new(), function });
@@ -41,9 +41,9 @@ fn predicates_over_two_rounds_are_refused_by_name() {
         let name = text.split_whitespace().nth(1).expect("a name");
         let expected =
             format!("not checked: the predicate `{name}` relates several rounds; write it over one round, or with `kernel_before`");
-        assert_eq!(refusal(with(Kind::Safety, Speaks::HeardTwice, text), &small()), expected);
+        assert_eq!(refusal(with(SpecKind::Safety, Speaks::HeardTwice, text), &small()), expected);
     }
-    let liveness = with(Kind::Liveness { rounds: vec![], stage: None }, Speaks::HeardTwice, shrinks);
+    let liveness = with(SpecKind::Liveness { rounds: vec![], stage: None }, Speaks::HeardTwice, shrinks);
     let error = check(&Interpreted::new(liveness), &small(), &|_| {}).expect_err("it relates two rounds");
     assert!(error.to_string().contains("`shrinks` relates several rounds"), "{error}");
 }
@@ -52,7 +52,7 @@ fn predicates_over_two_rounds_are_refused_by_name() {
 fn the_same_text_over_state_and_heard_of_sets_is_checked() {
     // A name for the first parameter decides nothing: this one is a system.
     let text = "(fn some (before now) (method forall before (lam (p) (op > (method len (method of now p)) 0))))";
-    let machine = Interpreted::new(with(Kind::Safety, Speaks::StateHeard, text));
+    let machine = Interpreted::new(with(SpecKind::Safety, Speaks::StateHeard, text));
     let report = check(&machine, &small(), &|_| {}).expect("it is over one round");
     // Everybody hears somebody: of the 16 assignments of a state 9 are left.
     assert!(report.figures.iter().all(|f| f.assignments == 9 * u128::from(f.states)), "{:?}", report.figures);
@@ -121,7 +121,7 @@ fn counting_in_a_word_comes_to_an_end() {
 /// One-Third Rule over `u8` with a function that adds to an estimate, which is 0 or 1: 254 + 1 is a `u8`, 255 + 1 is none.
 #[test]
 fn an_overflow_of_a_word_is_found_in_parts_of_the_specification() {
-    let adding = |kind: Kind, speaks: Speaks, text: &str| {
+    let adding = |kind: SpecKind, speaks: Speaks, text: &str| {
         let mut a = described::<OneThirdRule<u8>>();
         let function = parse_functions(text).expect("the text is of the grammar").remove(0);
         a.specs.push(SpecText { name: function.name.clone(), kind, speaks, problem: None, doc: String::new(), function });
@@ -135,10 +135,10 @@ fn an_overflow_of_a_word_is_found_in_parts_of_the_specification() {
     for (most, overflows) in [(254, false), (255, true)] {
         let sum = format!("(op >= (op + (field (index s i) x) {most}) {most})");
         for (kind, speaks, text) in [
-            (Kind::Property, Speaks::State, format!("(fn f (s) (method forall s (lam (i) {sum})))")),
-            (Kind::Property, Speaks::State, format!("(fn f (s) (method exists s (lam (i) {sum})))")),
-            (Kind::Property, Speaks::Step, format!("(fn f (s after) (method forall s (lam (i) {sum})))")),
-            (Kind::Safety, Speaks::StateHeard, format!("(fn f (s ho) (method forall ho (lam (i) {sum})))")),
+            (SpecKind::Property, Speaks::State, format!("(fn f (s) (method forall s (lam (i) {sum})))")),
+            (SpecKind::Property, Speaks::State, format!("(fn f (s) (method exists s (lam (i) {sum})))")),
+            (SpecKind::Property, Speaks::Step, format!("(fn f (s after) (method forall s (lam (i) {sum})))")),
+            (SpecKind::Safety, Speaks::StateHeard, format!("(fn f (s ho) (method forall ho (lam (i) {sum})))")),
         ] {
             let found = adding(kind, speaks, &text);
             let expected = if overflows { "a number left the range of its word" } else { "holds" };

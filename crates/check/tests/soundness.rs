@@ -2,7 +2,7 @@
 
 use heardof_check::{Options, Report, check, induction};
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Kind, Speaks};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Pid, Program, Set};
@@ -77,7 +77,7 @@ fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
             };
             let (first, byzantine) = (v.run.initially.clone(), v.run.byzantine.clone());
             let system = SystemData { now, first, round: round.number, parameters, kernel: kernel.clone(), byzantine };
-            for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == Kind::Safety) {
+            for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Safety) {
                 let of = if spec.speaks == Speaks::Heard { Subject::Heard(&heard) } else { Subject::StateHeard(&system, &heard) };
                 assert_eq!(machine.holds(k, of), Ok(true), "{}: round {} of `{}`: `{}`", a.name, round.number, v.property, spec.name);
             }

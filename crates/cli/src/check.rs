@@ -8,7 +8,7 @@ use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_check::{CheckError, Counterexample, Options, Report, Values, Violation, induction};
 use heardof_core::ir::explain::{Place, explain_expr};
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use heardof_core::{Bounds, Datum, Pid, Sort};
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ pub fn admissible<'a>(machine: &'a dyn Machine, n: usize, given: &'a [(String, D
     let all = a.parameters.enumerate(&Bounds { n, values: n, phases: 1, nat: n });
     let with_given = |d: Datum| given.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
     all.into_iter().filter_map(with_given).filter(move |d| {
-        let mut resilience = a.specs.iter().enumerate().filter(|(_, s)| s.kind == Kind::Resilience);
+        let mut resilience = a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
         resilience.all(|(k, _)| machine.holds(k, Subject::Size(n, d)) == Ok(true))
     })
 }
@@ -467,5 +467,5 @@ pub(crate) fn constraint(a: &Algorithm) -> String {
         Ok(body) => explain_expr(a, Place::Spec(s), body),
         Err(native) => format!("{}, which is native: {native}", s.name),
     };
-    a.specs.iter().filter(|s| s.kind == Kind::Resilience).map(formula).collect::<Vec<_>>().join(" and ")
+    a.specs.iter().filter(|s| s.kind == SpecKind::Resilience).map(formula).collect::<Vec<_>>().join(" and ")
 }

@@ -1,6 +1,6 @@
 //! `cluster`: a local cluster of OS processes, with faults on purpose, judged and replayed.
 
-mod lives;
+mod incarnations;
 
 use crate::args;
 use crate::check::{admissible, no_parameters, parameters};
@@ -18,7 +18,7 @@ use heardof_core::process::Faults;
 use heardof_core::trace::{Replay, Trace};
 use heardof_net::cluster::AUTHENTIC_LINKS;
 use heardof_net::{Recovery, TransportKind};
-use lives::{Kills, Lived, Lives, Process};
+use incarnations::{Kills, Lived, Lives, Process};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::net::SocketAddr;

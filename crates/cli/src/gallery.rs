@@ -8,7 +8,7 @@ use crate::page::story::{Run, Story};
 use crate::registry::Entry;
 use crate::show::program;
 use crate::typed::default_input;
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Moment, Stuck, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Phase, Pid, Set};
@@ -90,7 +90,7 @@ fn remarks(entry: &Entry, start: &Start, bad: usize) -> Vec<String> {
             _ => "",
         };
         let assumed: Vec<String> =
-            entry.machine.algorithm().specs.iter().filter(|s| s.kind == Kind::Safety).map(|s| format!("`{}`", s.name)).collect();
+            entry.machine.algorithm().specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| format!("`{}`", s.name)).collect();
         let within = if assumed.is_empty() { String::new() } else { format!(", as far as {} allows", assumed.join(" and ")) };
         remarks.push(format!("In the first {bad} rounds messages are lost{who}{within}. Then the network is good."));
     }
@@ -141,7 +141,7 @@ fn may_begin(entry: &Entry, parameters: &Datum, inputs: &[Datum]) -> Result<bool
     let first = Pid::all(n).zip(inputs).map(|(p, input)| machine.init(input, &moment(p))).collect::<Result<Vec<Datum>, Stuck>>()?;
     let kernel: Set<Pid> = Pid::all(n).collect();
     let system = SystemData { now: first.clone(), first, round: 0, parameters: parameters.clone(), kernel, byzantine: Set::new() };
-    let initial = machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == Kind::Initial);
+    let initial = machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Initial);
     for (k, _) in initial {
         if !machine.holds(k, Subject::State(&system))? {
             return Ok(false);

@@ -10,7 +10,7 @@ use heardof_core::Sort;
 use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
 use heardof_core::ir::transfer::{Transfer, transfers};
-use heardof_core::ir::{Algorithm, Kind, Node};
+use heardof_core::ir::{Algorithm, ExprNode, SpecKind};
 use serde_json::json;
 
 /// The facts that `list` shows.
@@ -34,22 +34,22 @@ struct Claim {
 }
 
 fn claims(a: &Algorithm) -> Vec<Claim> {
-    let kind = |kind: &Kind| match kind {
-        Kind::Property => "property",
-        Kind::Termination => "termination",
+    let kind = |kind: &SpecKind| match kind {
+        SpecKind::Property => "property",
+        SpecKind::Termination => "termination",
         _ => "invariant",
     };
     transfers(a).into_iter().map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: kind(&spec.kind), transfer }).collect()
 }
 
 fn facts(a: &Algorithm) -> Facts {
-    let named = |kind: &dyn Fn(&Kind) -> bool| a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>();
-    let safety: Vec<String> = named(&|k| *k == Kind::Safety).iter().map(|s| s.name.clone()).collect();
+    let named = |kind: &dyn Fn(&SpecKind) -> bool| a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>();
+    let safety: Vec<String> = named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
     let (enforced, assumed) = if blocks(a) { (safety, vec![]) } else { (vec![], safety) };
     let faults = match a.faults.as_ref().map(|f| &f.body) {
         None => "benign".to_string(),
-        Some(Ok(body)) if body.any(&|e| matches!(&e.node, Node::Variant(name, _) if name == "Faults::Byzantine")) => "Byzantine".into(),
-        Some(Ok(body)) if body.any(&|e| matches!(&e.node, Node::Variant(name, _) if name == "Faults::Value")) => "value".into(),
+        Some(Ok(body)) if body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Byzantine")) => "Byzantine".into(),
+        Some(Ok(body)) if body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Value")) => "value".into(),
         Some(_) => "benign".into(),
     };
     let parameters = match &a.parameters {
@@ -75,7 +75,7 @@ fn facts(a: &Algorithm) -> Facts {
 pub(crate) fn blocks(a: &Algorithm) -> bool {
     a.rounds.iter().all(|r| {
         let body = r.ready.as_ref().and_then(|f| f.body.as_ref().ok());
-        body.is_some_and(|b| b.any(&|e| matches!(&e.node, Node::Variant(name, _) if name == "Progress::Block")))
+        body.is_some_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Progress::Block")))
     })
 }
 

@@ -8,7 +8,7 @@ use crate::registry::Entry;
 use crate::show::{program, table};
 use heardof_check::{Options, Violation, check, least_room};
 use heardof_core::machine::Machine;
-use heardof_prove::condition::{Condition, Kind, Problem};
+use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::finite::Model;
 use heardof_prove::finite::broken::Broken;
 use heardof_prove::prove::{Proof, Verdict};
@@ -49,9 +49,9 @@ pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof]) -> Vec<Refute
             _ => None,
         })
     };
-    let later: Vec<(&Condition, &Model)> = pairs().filter(|(c, _)| c.kind != Kind::Initial).collect();
+    let later: Vec<(&Condition, &Model)> = pairs().filter(|(c, _)| c.kind != ConditionKind::Initial).collect();
     let largest = later.iter().map(|(_, model)| model.n as usize).max();
-    let live = later.iter().any(|(c, _)| c.kind == Kind::Liveness);
+    let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
     let runs = largest.map(|largest| runs(&*entry.machine, largest, live));
     pairs().map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref())).collect()
 }
@@ -60,7 +60,7 @@ fn one(entry: &Entry, problem: &Problem, condition: &Condition, model: &Model, r
     let algorithm = entry.machine.algorithm();
     let about = about(&condition.name);
     let explanation = refutation::explain(problem, algorithm, condition, model);
-    let runs = runs.filter(|_| condition.kind != Kind::Initial).cloned();
+    let runs = runs.filter(|_| condition.kind != ConditionKind::Initial).cloned();
     Refuted {
         name: condition.name.clone(),
         doc: algorithm.spec(&about).map_or(String::new(), |spec| spec.doc.replace('\n', " ")),
@@ -161,7 +161,7 @@ impl Runs {
 fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Explanation, runs: Option<&Runs>) -> String {
     let command = |n: usize| format!("`{} check {} -n {n}` shows the run", program(), entry.argument());
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
-    if condition.kind == Kind::Initial {
+    if condition.kind == ConditionKind::Initial {
         return format!("`{about}` does not hold at the start: weaken it so that first states satisfy it, or change `init`");
     }
     let itself = found(&|kind, name| kind == "property" && name == about);
@@ -175,7 +175,7 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
             command(n)
         );
     }
-    if condition.kind == Kind::Liveness
+    if condition.kind == ConditionKind::Liveness
         && let Some((name, n)) = found(&|kind, _| kind == "liveness" || kind == "vacuous")
     {
         return format!(
@@ -185,18 +185,18 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
     }
     let stronger = stronger(explanation);
     match condition.kind {
-        Kind::Property => {
+        ConditionKind::Property => {
             format!("the invariants do not imply `{about}`: strengthen them so that they exclude the state above. {stronger}")
         }
-        Kind::Enforced => format!("`ready` lets go on too early for `{about}`: let it block longer, or assume less"),
-        Kind::Helper => format!("`{about}` breaks its contract: change its body or the contract"),
-        Kind::Defined => format!(
+        ConditionKind::Enforced => format!("`ready` lets go on too early for `{about}`: let it block longer, or assume less"),
+        ConditionKind::Helper => format!("`{about}` breaks its contract: change its body or the contract"),
+        ConditionKind::Defined => format!(
             "strengthen the invariants so that they exclude the state above, or guard the operation so that it is always defined. {stronger}"
         ),
-        Kind::Liveness => {
+        ConditionKind::Liveness => {
             format!("the stage before, the invariants and the predicate do not suffice for `{about}`: strengthen one. {stronger}")
         }
-        Kind::Inductive | Kind::Initial => format!(
+        ConditionKind::Inductive | ConditionKind::Initial => format!(
             "a state that satisfies the invariants and that no run is known to reach: strengthen the invariants so that they exclude it. {stronger}"
         ),
     }

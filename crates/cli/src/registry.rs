@@ -4,7 +4,7 @@ use crate::Failure;
 use crate::text::{Lazy, Text};
 use crate::typed::Benched;
 use heardof_core::describe::DescribeError;
-use heardof_core::ir::{Algorithm, Function, Kind, Pos, SpecText};
+use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
 use heardof_core::{Described, Machine, Native};
 use std::fmt;
@@ -77,7 +77,10 @@ impl Entry {
     pub fn cannot_run(&self) -> Option<String> {
         let a = self.machine.algorithm();
         let is_judged = |spec: &&SpecText| {
-            matches!(spec.kind, Kind::Initial | Kind::Resilience | Kind::Safety | Kind::Property | Kind::Liveness { .. })
+            matches!(
+                spec.kind,
+                SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Property | SpecKind::Liveness { .. }
+            )
         };
         let of_specs = a.specs.iter().filter(is_judged).map(|spec| &spec.function);
         let functions = a.rounds.iter().filter_map(|r| r.ready.as_ref()).chain(&a.functions).chain(of_specs);

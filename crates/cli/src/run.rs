@@ -6,10 +6,10 @@ use crate::show::spinner;
 use crate::typed::default_input;
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::trace::Record;
-use heardof_net::{Cluster, Ending, News, Options, Recovery, TransportKind};
+use heardof_net::{Cluster, Ending, Event, Options, Recovery, TransportKind};
 use heardof_node::Output;
 use serde_json::json;
 use std::path::Path;
@@ -20,7 +20,7 @@ pub fn assumed(entry: &Entry) -> Vec<String> {
     if crate::list::blocks(a) {
         return vec![];
     }
-    a.specs.iter().filter(|s| s.kind == Kind::Safety).map(|s| s.name.clone()).collect()
+    a.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| s.name.clone()).collect()
 }
 
 /// Why a process of this algorithm must not come back after a crash, if it must not: in the rounds that it has missed it heard nobody, and
@@ -76,8 +76,8 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     let bar = spinner(args.json);
     bar.set_message(format!("p{} waits for the others", args.id));
     let (mut entered, mut broken) = (false, vec![]);
-    let mut tell = |news: &News<'_>| {
-        if let (News::Refused(refused), false) = (news, args.json) {
+    let mut tell = |news: &Event<'_>| {
+        if let (Event::Refused(refused), false) = (news, args.json) {
             // It still waits, perhaps for this peer.
             return bar.suspend(|| eprintln!("{refused}"));
         }
@@ -85,13 +85,13 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
             bar.finish_and_clear();
             eprintln!("{banner}");
         }
-        if let News::Broken { predicate, .. } = news {
+        if let Event::Broken { predicate, .. } = news {
             if broken.contains(predicate) {
                 return;
             }
             broken.push(*predicate);
         }
-        if !matches!(news, News::Output(Output::Entered { .. })) || !std::mem::replace(&mut entered, true) {
+        if !matches!(news, Event::Output(Output::Entered { .. })) || !std::mem::replace(&mut entered, true) {
             say(news, args.json);
         }
     };
@@ -123,43 +123,43 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
 }
 
 /// What the process says as it happens; of the rounds that it enters only the first one comes here.
-fn say(news: &News<'_>, as_json: bool) {
+fn say(news: &Event<'_>, as_json: bool) {
     let list = |outputs: &[(&'static str, Datum)]| -> Vec<_> {
         outputs.iter().map(|(f, v)| json!({ "field": f, "value": v.to_string() })).collect()
     };
     if as_json {
         let event = match news {
-            News::Output(Output::Entered { round }) => json!({ "event": "entered", "round": round }),
-            News::Output(Output::Record(Record::Recovered(round))) => json!({ "event": "recovered", "round": round }),
-            News::Output(Output::Changed { round, field, value }) => {
+            Event::Output(Output::Entered { round }) => json!({ "event": "entered", "round": round }),
+            Event::Output(Output::Record(Record::Recovered(round))) => json!({ "event": "recovered", "round": round }),
+            Event::Output(Output::Changed { round, field, value }) => {
                 json!({ "event": "output", "field": field, "value": value.to_string(), "round": round })
             }
-            News::Output(Output::Forwarded { from, outputs, .. }) => {
+            Event::Output(Output::Forwarded { from, outputs, .. }) => {
                 json!({ "event": "forwarded", "from": from.index(), "outputs": list(outputs) })
             }
-            News::Output(Output::Alarm(alarm)) => return eprintln!("alarm: {alarm}"),
-            News::Output(_) => return,
-            News::Remembered(outputs) => json!({ "event": "remembered", "outputs": list(outputs) }),
-            News::Refused(refused) => json!({ "event": "refused", "why": refused.to_string() }),
-            News::Broken { predicate, round } => json!({ "event": "broken", "predicate": predicate, "round": round }),
-            News::DiskFull => json!({ "event": "disk_full" }),
-            News::DiskHasRoom => json!({ "event": "disk_has_room" }),
+            Event::Output(Output::Alarm(alarm)) => return eprintln!("alarm: {alarm}"),
+            Event::Output(_) => return,
+            Event::Remembered(outputs) => json!({ "event": "remembered", "outputs": list(outputs) }),
+            Event::Refused(refused) => json!({ "event": "refused", "why": refused.to_string() }),
+            Event::Broken { predicate, round } => json!({ "event": "broken", "predicate": predicate, "round": round }),
+            Event::DiskFull => json!({ "event": "disk_full" }),
+            Event::DiskHasRoom => json!({ "event": "disk_has_room" }),
         };
         return println!("{event}");
     }
     match news {
-        News::Output(Output::Record(Record::Recovered(round))) => eprintln!("back in round {round}"),
-        News::Output(Output::Changed { round, field, value }) => println!("{field} = {value} in round {round}"),
-        News::Output(Output::Forwarded { from, outputs, .. }) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, told by {from}")),
-        News::Output(Output::Alarm(alarm)) => eprintln!("alarm: {alarm}"),
-        News::Output(_) => {}
-        News::Remembered(outputs) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash")),
-        News::Refused(refused) => eprintln!("{refused}"),
-        News::Broken { predicate, round } => {
+        Event::Output(Output::Record(Record::Recovered(round))) => eprintln!("back in round {round}"),
+        Event::Output(Output::Changed { round, field, value }) => println!("{field} = {value} in round {round}"),
+        Event::Output(Output::Forwarded { from, outputs, .. }) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, told by {from}")),
+        Event::Output(Output::Alarm(alarm)) => eprintln!("alarm: {alarm}"),
+        Event::Output(_) => {}
+        Event::Remembered(outputs) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash")),
+        Event::Refused(refused) => eprintln!("{refused}"),
+        Event::Broken { predicate, round } => {
             eprintln!("alarm: round {round} did not satisfy `{predicate}`, which is assumed of the network: nothing is promised any more")
         }
-        News::DiskFull => eprintln!("the disk is full: waiting for room, and saying nothing until then"),
-        News::DiskHasRoom => eprintln!("the disk has room again"),
+        Event::DiskFull => eprintln!("the disk is full: waiting for room, and saying nothing until then"),
+        Event::DiskHasRoom => eprintln!("the disk has room again"),
     }
 }
 

@@ -12,7 +12,7 @@ use crate::typed::Campaign;
 use crate::{Failure, Verdict};
 use drawn::Album;
 use heardof_core::MAX_PROCESSES;
-use heardof_sim::{Failure as Wrong, Judged, Kind, Plan, Swarm, Tally, What};
+use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
 use sizes::OfSize;
 
@@ -97,8 +97,8 @@ fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
         Some(names) => names
             .split(',')
             .map(|name| {
-                let all: Vec<&str> = Kind::ALL.iter().map(|kind| kind.name()).collect();
-                Kind::named(name).ok_or_else(|| Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))))
+                let all: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
+                FaultKind::named(name).ok_or_else(|| Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))))
             })
             .collect::<Result<_, _>>()?,
     };
@@ -161,7 +161,7 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             continue;
         }
         println!("{}, seed {seed}: {}", entry.heading(), judged.plan);
-        let fired: Vec<String> = Kind::ALL
+        let fired: Vec<String> = FaultKind::ALL
             .iter()
             .filter(|kind| judged.outcome.fired.times(**kind) > 0)
             .map(|kind| format!("{kind} {}", judged.outcome.fired.times(*kind)))

@@ -9,7 +9,7 @@ use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
 use heardof_core::trace::Trace;
 use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
-use heardof_net::{Cluster, Load, Measured, News, Options, Outcome, ServeOptions, load};
+use heardof_net::{Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, load};
 use heardof_node::InstanceId;
 use heardof_sim::{Judged, Plan, Tally, What};
 use std::path::Path;
@@ -130,7 +130,7 @@ impl Typed for Lazy {
         id: usize,
         input: &str,
         options: &Options,
-        on_news: &mut dyn FnMut(&News<'_>),
+        on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure> {
         Lazy::run(self, |of| of.run(cluster, id, input, options, on_news))
     }
@@ -151,7 +151,7 @@ impl Typed for Lazy {
     }
     fn load(&self, cluster: &Cluster, me: Pid, options: &ServeOptions, amount: Load) -> Result<Measured, Failure> {
         let input = |instance: InstanceId, me: Pid| TextInput::drawn(instance << 16 | me.index() as u64);
-        let subject = heardof_net::Subject::<TextProcess> { input, decision: TextProcess::digest_outputs };
+        let subject = heardof_net::Workload::<TextProcess> { input, decision: TextProcess::digest_outputs };
         Lazy::run(self, |_| Ok(load(cluster, me, options, amount, &subject)?))
     }
 }

@@ -5,7 +5,7 @@ use heardof_core::Process;
 use heardof_core::describe::Described;
 use heardof_core::trace::Trace;
 use heardof_core::{Datum, Pid, State, Value};
-use heardof_net::{Cluster, Load, Measured, NetError, News, Options, Outcome, ServeOptions, Subject, load};
+use heardof_net::{Cluster, Event, Load, Measured, NetError, Options, Outcome, ServeOptions, Workload, load};
 use heardof_node::InstanceId;
 use heardof_sim::oracle::Oracle;
 use heardof_sim::{Choices, Judged, Plan, Swarm, Tally, What};
@@ -20,7 +20,7 @@ pub trait Typed: Send + Sync {
         id: usize,
         input: &str,
         options: &Options,
-        on_news: &mut dyn FnMut(&News<'_>),
+        on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure>;
     /// Simulates seeds.
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure>;
@@ -100,7 +100,7 @@ impl<P: Described> Typed for Of<P> {
         id: usize,
         input: &str,
         options: &Options,
-        on_news: &mut dyn FnMut(&News<'_>),
+        on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure> {
         let me = cluster.process(id)?;
         cluster.parameters::<<P as State>::Parameters>()?;
@@ -130,7 +130,7 @@ impl<P: Described> Typed for Of<P> {
 pub struct Unsimulated(pub &'static str);
 
 impl Typed for Unsimulated {
-    fn run(&self, _: &Cluster, _: usize, _: &str, _: &Options, _: &mut dyn FnMut(&News<'_>)) -> Result<Outcome, Failure> {
+    fn run(&self, _: &Cluster, _: usize, _: &str, _: &Options, _: &mut dyn FnMut(&Event<'_>)) -> Result<Outcome, Failure> {
         Err(Failure::usage(self.0))
     }
     fn simulate(&self, _: &Campaign<'_>) -> Result<Tally, Failure> {
@@ -181,7 +181,7 @@ impl Benched {
         input: fn(InstanceId, Pid) -> P::Input,
         decision: fn(&P) -> u64,
     ) -> Benched {
-        let subject = Subject::<P> { input, decision };
-        Benched { name, parameters, run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &subject)) }
+        let workload = Workload::<P> { input, decision };
+        Benched { name, parameters, run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &workload)) }
     }
 }

@@ -3,7 +3,7 @@
 use crate::datum::Sort;
 use crate::ir::sorts::SortError;
 use crate::ir::text::{TextError, parse_functions};
-use crate::ir::{self, Algorithm, Function, Node, Pos, SpecText};
+use crate::ir::{self, Algorithm, ExprNode, Function, Pos, SpecText};
 use crate::process::{Process, Round, Rounds, short_name};
 use crate::spec::{Spec, Specified};
 use crate::value::Value;
@@ -301,7 +301,7 @@ pub struct SpecSource {
     /// Its name.
     pub name: String,
     /// What it is.
-    pub kind: ir::Kind,
+    pub kind: ir::SpecKind,
     /// What it speaks of.
     pub speaks: ir::Speaks,
     /// Its text: one function.
@@ -410,7 +410,7 @@ fn callees<'a>(f: &Function, pool: &'a [Function]) -> Vec<&'a Function> {
     let mut names = BTreeSet::new();
     if let Ok(body) = &f.body {
         body.walk(&mut |e| {
-            if let Node::Call(name, _) | Node::Method(name, ..) = &e.node {
+            if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node {
                 names.insert(name.clone());
             }
         });

@@ -51,7 +51,7 @@ impl fmt::Display for Pos {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Expr {
     /// What it is.
-    pub node: Node,
+    pub node: ExprNode,
     /// Where it stands.
     pub at: Pos,
 }
@@ -126,7 +126,7 @@ impl Op {
 
 /// The kinds of expression. References, dereferences, `clone` and `as_ref` are already erased: values are values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Node {
+pub enum ExprNode {
     /// A natural number.
     Nat(u64),
     /// `true`, `false`.
@@ -155,7 +155,7 @@ pub enum Node {
     Variant(String, Vec<(String, Expr)>),
     /// `(a, b)`.
     Tuple(Vec<Expr>),
-    /// `if c { a } else { b }`; inside `c`, `Node::LetCond` may be a conjunct.
+    /// `if c { a } else { b }`; inside `c`, `ExprNode::LetCond` may be a conjunct.
     If(Box<Expr>, Box<Expr>, Box<Expr>),
     /// `let pat = e` as a condition: true when it matches, and then binds.
     LetCond(Pat, Box<Expr>),
@@ -257,7 +257,7 @@ pub struct Round {
 
 /// What a marked specification function is.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Kind {
+pub enum SpecKind {
     /// `#[initial] fn(s)`: constrains all inputs together.
     Initial,
     /// `#[resilience] fn(n, &Q)`: constrains the parameters.
@@ -327,7 +327,7 @@ pub struct SpecText {
     /// Its name.
     pub name: String,
     /// What it is.
-    pub kind: Kind,
+    pub kind: SpecKind,
     /// What it speaks of.
     pub speaks: Speaks,
     /// The problem it comes from (`Consensus`), if not the algorithm's own.
@@ -412,7 +412,7 @@ impl Algorithm {
 
 impl Expr {
     /// An expression at no particular place.
-    pub fn new(node: Node) -> Expr {
+    pub fn new(node: ExprNode) -> Expr {
         Expr { node, at: Pos::default() }
     }
 }
@@ -420,3 +420,11 @@ impl Expr {
 #[deprecated(note = "moved to `machine::interpreted`")]
 #[doc(hidden)]
 pub use crate::machine::interpreted as interp;
+
+#[deprecated(note = "renamed to `SpecKind`")]
+#[doc(hidden)]
+pub use SpecKind as Kind;
+
+#[deprecated(note = "renamed to `ExprNode`")]
+#[doc(hidden)]
+pub use ExprNode as Node;

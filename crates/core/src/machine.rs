@@ -14,7 +14,7 @@ use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
 use crate::ir::{Algorithm, Speaks};
 use crate::mailbox::{Mailbox, Outbox};
-use crate::process::{Faults, Process, Progress};
+use crate::process::{Faults, Progress};
 use crate::system::SystemData;
 use crate::{Phase, Pid};
 use std::cell::Cell;

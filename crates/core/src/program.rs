@@ -29,7 +29,7 @@ pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};
 pub use value::AnyValue;
 
 use crate::ir::sorts::SortError;
-use crate::ir::{self, Algorithm, Node, Speaks};
+use crate::ir::{self, Algorithm, ExprNode, Speaks};
 use crate::process::{Faults, Progress};
 use crate::value::digest_bytes;
 use crate::{Mailbox, Outbox, Phase, Pid};
@@ -201,9 +201,9 @@ fn speaks_of(speaks: Speaks) -> &'static [Param] {
 
 /// Whether `ready` could answer `Block` or `Sync`, as `#[round]` reads it off the text: it names one of them, or calls a helper that might.
 fn may_block(algorithm: &Algorithm, round: &ir::Round) -> bool {
-    let waits = |node: &Node| match node {
-        Node::Variant(name, _) => name == "Progress::Block" || name == "Progress::Sync",
-        Node::Call(name, _) => algorithm.function(name).is_some(),
+    let waits = |node: &ExprNode| match node {
+        ExprNode::Variant(name, _) => name == "Progress::Block" || name == "Progress::Sync",
+        ExprNode::Call(name, _) => algorithm.function(name).is_some(),
         _ => false,
     };
     round.ready.as_ref().is_some_and(|ready| ready.body.as_ref().map_or(true, |body| body.any(&|e| waits(&e.node))))

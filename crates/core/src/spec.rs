@@ -1,7 +1,7 @@
 //! Specification functions as values: what `#[spec]` and `#[problem]` register.
 
 use crate::heard_of::HeardOf;
-use crate::ir::{Kind, Speaks};
+use crate::ir::{Speaks, SpecKind};
 use crate::process::Process;
 use crate::system::System;
 use std::fmt;
@@ -20,7 +20,7 @@ pub struct Spec<P: Process> {
     /// Its name.
     pub name: &'static str,
     /// What it is.
-    pub kind: Kind,
+    pub kind: SpecKind,
     /// The problem it comes from, if not the algorithm's own.
     pub problem: Option<&'static str>,
     /// Its documentation.
@@ -39,7 +39,7 @@ impl<P: Process> fmt::Debug for Spec<P> {
 
 impl<P: Specified> Spec<P> {
     /// The specification functions whose kind is `wanted`.
-    pub fn of(wanted: &dyn Fn(&Kind) -> bool) -> Vec<Spec<P>> {
+    pub fn of(wanted: &dyn Fn(&SpecKind) -> bool) -> Vec<Spec<P>> {
         let mut specs = P::specs();
         specs.retain(|spec| wanted(&spec.kind));
         specs

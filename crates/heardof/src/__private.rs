@@ -7,7 +7,7 @@ use std::hash::Hasher;
 
 pub use ::std;
 pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
-pub use heardof_core::ir::{Boundary, Field, Kind};
+pub use heardof_core::ir::{Boundary, Field, SpecKind};
 pub use heardof_core::process::State;
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Value};

@@ -10,7 +10,7 @@ use crate::thresholds;
 use crate::two_phase_commit;
 use heardof::core::datum::{Bounds, Datum, Sort};
 use heardof::core::describe::{Described, describe};
-use heardof::core::ir::{Algorithm, Kind, text};
+use heardof::core::ir::{Algorithm, SpecKind, text};
 use heardof::core::value::{DecodeError, decode_all, encoded};
 use heardof::prelude::*;
 use std::collections::BTreeSet;
@@ -98,7 +98,10 @@ fn a_description_has_everything_that_is_written() {
     let functions: BTreeSet<&str> = a.functions.iter().map(|f| f.name.as_str()).collect();
     assert_eq!(functions, BTreeSet::from(["few_at", "heard_majority", "idle", "majority", "most", "size"]));
     let bounded = a.spec("bounded").expect("the problem's property");
-    assert_eq!((&bounded.kind, bounded.problem.as_deref(), bounded.doc.as_str()), (&Kind::Property, Some("Bounded"), "At most so many."));
+    assert_eq!(
+        (&bounded.kind, bounded.problem.as_deref(), bounded.doc.as_str()),
+        (&SpecKind::Property, Some("Bounded"), "At most so many.")
+    );
     let native = a.spec("bounded_natively").expect("the native property");
     assert_eq!(native.function.body, Err("shows a native property".to_string()));
     let kinds: Vec<String> = a.specs.iter().map(|s| format!("{:?}", s.kind)).collect();

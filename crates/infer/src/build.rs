@@ -1,18 +1,18 @@
 //! Formulas over a system `s`, as the attributes would have read them from Rust.
 
-use heardof_core::ir::{Expr, Lambda, Node, Op, Pat};
+use heardof_core::ir::{Expr, ExprNode, Lambda, Op, Pat};
 
 pub fn var(name: &str) -> Expr {
-    Expr::new(Node::Var(name.into()))
+    Expr::new(ExprNode::Var(name.into()))
 }
 pub fn nat(k: u64) -> Expr {
-    Expr::new(Node::Nat(k))
+    Expr::new(ExprNode::Nat(k))
 }
 pub fn method(name: &str, of: Expr, arguments: impl IntoIterator<Item = Expr>) -> Expr {
-    Expr::new(Node::Method(name.into(), Box::new(of), arguments.into_iter().collect()))
+    Expr::new(ExprNode::Method(name.into(), Box::new(of), arguments.into_iter().collect()))
 }
 pub fn op(op: Op, a: Expr, b: Expr) -> Expr {
-    Expr::new(Node::Op(op, Box::new(a), Box::new(b)))
+    Expr::new(ExprNode::Op(op, Box::new(a), Box::new(b)))
 }
 pub fn eq(a: Expr, b: Expr) -> Expr {
     op(Op::Eq, a, b)
@@ -25,18 +25,18 @@ pub fn and(parts: impl IntoIterator<Item = Expr>) -> Expr {
     parts.into_iter().reduce(|a, b| op(Op::And, a, b)).expect("a conjunction of templates has a part")
 }
 pub fn not(e: Expr) -> Expr {
-    Expr::new(Node::Not(Box::new(e)))
+    Expr::new(ExprNode::Not(Box::new(e)))
 }
 pub fn implies(a: Expr, b: Expr) -> Expr {
-    Expr::new(Node::Call("implies".into(), vec![a, b]))
+    Expr::new(ExprNode::Call("implies".into(), vec![a, b]))
 }
 pub fn some(e: Expr) -> Expr {
-    Expr::new(Node::Variant("Some".into(), vec![("0".into(), e)]))
+    Expr::new(ExprNode::Variant("Some".into(), vec![("0".into(), e)]))
 }
 /// `|a, b| body`, where a parameter may have its type written on it.
 pub fn lambda(parameters: &[(&str, Option<&str>)], body: Expr) -> Expr {
     let params = parameters.iter().map(|(name, of)| (Pat::Bind(name.to_string()), of.map(str::to_string))).collect();
-    Expr::new(Node::Lambda(Lambda { params, body: Box::new(body), sorts: vec![] }))
+    Expr::new(ExprNode::Lambda(Lambda { params, body: Box::new(body), sorts: vec![] }))
 }
 /// `s`
 pub fn s() -> Expr {
@@ -48,11 +48,11 @@ pub fn of_s(name: &str) -> Expr {
 }
 /// `s[i].field`
 pub fn at(i: Expr, field: &str) -> Expr {
-    Expr::new(Node::Field(Box::new(Expr::new(Node::Index(Box::new(s()), Box::new(i)))), field.into()))
+    Expr::new(ExprNode::Field(Box::new(Expr::new(ExprNode::Index(Box::new(s()), Box::new(i)))), field.into()))
 }
 /// `s.initially(j).field`
 pub fn first(j: Expr, field: &str) -> Expr {
-    Expr::new(Node::Field(Box::new(method("initially", s(), [j])), field.into()))
+    Expr::new(ExprNode::Field(Box::new(method("initially", s(), [j])), field.into()))
 }
 /// `s.forall(|i| body)`, `s.exists(|j| body)`, `s.count(|j| body)`
 pub fn over(quantifier: &str, i: &str, body: Expr) -> Expr {

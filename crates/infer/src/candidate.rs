@@ -3,7 +3,7 @@
 use crate::templates::TEMPLATES;
 use crate::vocabulary::Vocabulary;
 use heardof_core::ir::sorts::{self, SortError};
-use heardof_core::ir::{Algorithm, Boundary, Expr, Function, Kind, Node, Speaks, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Function, Speaks, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A formula that may be an invariant.
@@ -39,7 +39,7 @@ pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
 /// do the same the cheaper one is taken.
 pub fn cost(formula: &Expr) -> usize {
     let mut cost = 0;
-    formula.walk(&mut |e| cost += if matches!(&e.node, Node::Method(m, ..) if m == "count") { COUNTING } else { 1 });
+    formula.walk(&mut |e| cost += if matches!(&e.node, ExprNode::Method(m, ..) if m == "count") { COUNTING } else { 1 });
     cost
 }
 
@@ -47,8 +47,11 @@ pub fn cost(formula: &Expr) -> usize {
 const COUNTING: usize = 40;
 
 /// Whether a function of the specification argues rather than demands: those are taken out before anything is inferred.
-fn argues(kind: &Kind) -> bool {
-    matches!(kind, Kind::Invariant(_) | Kind::Lemma { .. } | Kind::Liveness { .. } | Kind::Progress { .. } | Kind::Termination)
+fn argues(kind: &SpecKind) -> bool {
+    matches!(
+        kind,
+        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination
+    )
 }
 
 /// The algorithm without invariants and without liveness.
@@ -80,7 +83,7 @@ pub fn with_items(
     properties: bool,
 ) -> Result<Algorithm, SortError> {
     let mut a = bare.clone();
-    a.specs.retain(|s| properties || s.kind != Kind::Property);
+    a.specs.retain(|s| properties || s.kind != SpecKind::Property);
     for item in items {
         let boundary = Boundary::Before(vec![bare.rounds[item.1].name.clone()]);
         a.specs.push(invariant(name_of(item), boundary, candidates[item.0].formula.clone()));
@@ -92,7 +95,7 @@ pub fn with_items(
 /// A specification function over one state.
 fn invariant(name: String, boundary: Boundary, formula: Expr) -> SpecText {
     let function = Function { name: name.clone(), params: vec!["s".into()], body: Ok(formula) };
-    SpecText { name, kind: Kind::Invariant(boundary), speaks: Speaks::State, problem: None, doc: String::new(), function }
+    SpecText { name, kind: SpecKind::Invariant(boundary), speaks: Speaks::State, problem: None, doc: String::new(), function }
 }
 
 /// Items as a person would write them: one function for each formula, with all its boundaries.
@@ -111,9 +114,9 @@ pub fn merged(bare: &Algorithm, candidates: &[Candidate], items: &BTreeSet<Item>
 /// A specification function as source, with its mark.
 pub fn source(spec: &SpecText) -> String {
     let mark = match &spec.kind {
-        Kind::Invariant(Boundary::Phase) => "#[invariant]".to_string(),
-        Kind::Invariant(Boundary::Always) => "#[invariant(always)]".into(),
-        Kind::Invariant(Boundary::Before(rounds)) => format!("#[invariant(before({}))]", rounds.join(", ")),
+        SpecKind::Invariant(Boundary::Phase) => "#[invariant]".to_string(),
+        SpecKind::Invariant(Boundary::Always) => "#[invariant(always)]".into(),
+        SpecKind::Invariant(Boundary::Before(rounds)) => format!("#[invariant(before({}))]", rounds.join(", ")),
         _ => String::new(),
     };
     let body = spec.function.body.as_ref().map_or_else(Clone::clone, |formula| crate::surface::body(formula, 4));

@@ -28,7 +28,7 @@ use arena::Arena;
 use candidate::{Candidate, Item};
 use heardof_check::{CheckError, Options, sift};
 use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::{Algorithm, Kind, SpecText};
+use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
 use heardof_prove::clock::Stopwatch;
 use heardof_prove::prove::Proof;
@@ -164,7 +164,7 @@ impl From<SolverError> for InferError {
 pub fn infer(a: &Algorithm, settings: &Settings, progress: &(dyn Fn(String) + Sync)) -> Result<Report, InferError> {
     let bare = candidate::bare(a);
     let candidates = candidate::candidates(&bare, &vocabulary::Vocabulary::of(&bare));
-    let deleted = a.specs.iter().filter(|s| matches!(s.kind, Kind::Invariant(_))).map(|s| s.name.clone()).collect();
+    let deleted = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Invariant(_))).map(|s| s.name.clone()).collect();
     let mut search = Search { bare: &bare, candidates: &candidates, settings, progress, clock: Stopwatch::start(), left: Left::default() };
     let alive = search.explored()?;
     let outcome = search.attempts(alive)?;

@@ -3,7 +3,7 @@
 use crate::candidate::{Item, merged};
 use crate::templates::TEMPLATES;
 use crate::{InferError, Property, Search};
-use heardof_core::ir::{Kind, SpecText, sorts};
+use heardof_core::ir::{SpecKind, SpecText, sorts};
 use heardof_prove::condition::{self, Problem};
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::solver::SolverError;
@@ -93,7 +93,7 @@ impl Search<'_> {
         let mut light = problem.clone();
         light.conditions.retain(|c| {
             let goal = c.name.rsplit('/').next().map_or("", stem);
-            c.kind == condition::Kind::Inductive && !inputs(goal) && c.hypotheses.iter().any(speaks)
+            c.kind == condition::ConditionKind::Inductive && !inputs(goal) && c.hypotheses.iter().any(speaks)
         });
         light.conditions.iter_mut().for_each(|c| c.hypotheses.retain(|h| !speaks(h)));
         light
@@ -136,7 +136,7 @@ impl Search<'_> {
     }
 
     fn properties(&self, proofs: &[Proof], uncovered: &[String]) -> Vec<Property> {
-        let demanded = self.bare.specs.iter().filter(|s| s.kind == Kind::Property);
+        let demanded = self.bare.specs.iter().filter(|s| s.kind == SpecKind::Property);
         let of = |name: &str| {
             let about = |condition: &str| condition.starts_with("property/") && condition.rsplit('/').next().map(stem) == Some(name);
             let open = proofs.iter().filter(|p| about(&p.name) && !is_proved(p)).map(|p| p.name.clone());

@@ -3,7 +3,7 @@
 //! The IR has no references; Rust has. Two names stand for references: what `exists_value` binds, and what a closure on an option binds.
 //! So `s[i].x == v` is written `s[i].x == *v`, the argument of `is` with a `&` unless it is such a name, and `is_none_or` behind `as_ref`.
 
-use heardof_core::ir::{Expr, Node, Op, Pat};
+use heardof_core::ir::{Expr, ExprNode, Op, Pat};
 
 /// The widest line, as in the project's own files.
 const WIDTH: usize = 110;
@@ -13,7 +13,7 @@ pub fn body(formula: &Expr, indent: usize) -> String {
     let text = Printer::default().at(formula, 0);
     let pad = " ".repeat(indent);
     match &formula.node {
-        Node::Op(op @ (Op::Or | Op::And), a, b) if indent + text.len() > WIDTH => {
+        ExprNode::Op(op @ (Op::Or | Op::And), a, b) if indent + text.len() > WIDTH => {
             let own = op.strength();
             let (a, b) = (Printer::default().at(a, own), Printer::default().at(b, own + 1));
             format!("{pad}{a}\n{pad}    {} {b}", op.symbol())
@@ -36,22 +36,24 @@ struct Printer {
 impl Printer {
     fn at(&mut self, e: &Expr, outer: u8) -> String {
         match &e.node {
-            Node::Nat(k) => k.to_string(),
-            Node::Bool(b) => b.to_string(),
-            Node::Var(name) if self.references.contains(name) => format!("*{name}"),
-            Node::Var(name) => name.clone(),
-            Node::Field(of, name) => format!("{}.{name}", self.at(of, 7)),
-            Node::Index(s, i) => format!("{}[{}]", self.at(s, 7), self.at(i, 0)),
-            Node::Call(name, arguments) => format!("{name}({})", self.list(arguments)),
-            Node::Method(name, of, arguments) => self.method(name, of, arguments),
-            Node::Op(op, a, b) => {
+            ExprNode::Nat(k) => k.to_string(),
+            ExprNode::Bool(b) => b.to_string(),
+            ExprNode::Var(name) if self.references.contains(name) => format!("*{name}"),
+            ExprNode::Var(name) => name.clone(),
+            ExprNode::Field(of, name) => format!("{}.{name}", self.at(of, 7)),
+            ExprNode::Index(s, i) => format!("{}[{}]", self.at(s, 7), self.at(i, 0)),
+            ExprNode::Call(name, arguments) => format!("{name}({})", self.list(arguments)),
+            ExprNode::Method(name, of, arguments) => self.method(name, of, arguments),
+            ExprNode::Op(op, a, b) => {
                 let own = op.strength();
                 let text = format!("{} {} {}", self.at(a, own), op.symbol(), self.at(b, own + 1));
                 if own < outer { format!("({text})") } else { text }
             }
-            Node::Not(e) => format!("!{}", self.at(e, 6)),
-            Node::Variant(name, fields) if fields.is_empty() => name.clone(),
-            Node::Variant(name, fields) => format!("{name}({})", fields.iter().map(|(_, e)| self.at(e, 0)).collect::<Vec<_>>().join(", ")),
+            ExprNode::Not(e) => format!("!{}", self.at(e, 6)),
+            ExprNode::Variant(name, fields) if fields.is_empty() => name.clone(),
+            ExprNode::Variant(name, fields) => {
+                format!("{name}({})", fields.iter().map(|(_, e)| self.at(e, 0)).collect::<Vec<_>>().join(", "))
+            }
             _ => unreachable!("no template has other constructs"),
         }
     }
@@ -61,16 +63,16 @@ impl Printer {
     fn method(&mut self, name: &str, of: &Expr, arguments: &[Expr]) -> String {
         let receiver = self.at(of, 7);
         match (name, arguments) {
-            ("is", [Expr { node: Node::Var(v), .. }]) if self.references.contains(v) => format!("{receiver}.is({v})"),
+            ("is", [Expr { node: ExprNode::Var(v), .. }]) if self.references.contains(v) => format!("{receiver}.is({v})"),
             ("is", [value]) => format!("{receiver}.is(&{})", self.at(value, 6)),
             ("is_none_or" | "is_some_and", [body]) => format!("{receiver}.as_ref().{name}({})", self.closure(body, true)),
             ("exists_value" | "forall_value", [body]) => format!("{receiver}.{name}({})", self.closure(body, true)),
-            (_, [body @ Expr { node: Node::Lambda(_), .. }]) => format!("{receiver}.{name}({})", self.closure(body, false)),
+            (_, [body @ Expr { node: ExprNode::Lambda(_), .. }]) => format!("{receiver}.{name}({})", self.closure(body, false)),
             _ => format!("{receiver}.{name}({})", self.list(arguments)),
         }
     }
     fn closure(&mut self, e: &Expr, references: bool) -> String {
-        let Node::Lambda(closure) = &e.node else { return self.at(e, 0) };
+        let ExprNode::Lambda(closure) = &e.node else { return self.at(e, 0) };
         let known = self.references.len();
         let mut names = vec![];
         for (pattern, of) in &closure.params {

@@ -4,7 +4,7 @@
 //! output, the flag `ready`, the stamp `ts`, a coordinator, and the threshold 2·k > n, from its `2 * mailbox.len() > ctx.n()`.
 
 use heardof_core::Sort;
-use heardof_core::ir::{Algorithm, Expr, Field, Kind, Node, Op};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Field, Op, SpecKind};
 
 /// The words of an algorithm.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -44,7 +44,7 @@ impl Vocabulary {
         a.fields.iter().filter(|f| !f.ghost).for_each(|f| words.field(f, &a.input));
         for body in texts(a) {
             body.walk(&mut |e| {
-                words.coordinator |= matches!(&e.node, Node::Method(m, ..) if m == "coordinator" || m == "is_coordinator");
+                words.coordinator |= matches!(&e.node, ExprNode::Method(m, ..) if m == "coordinator" || m == "is_coordinator");
                 words.thresholds.extend(threshold(e));
             });
         }
@@ -70,7 +70,7 @@ impl Vocabulary {
 /// The texts of rounds and of what is known of every round.
 fn texts(a: &Algorithm) -> impl Iterator<Item = &Expr> {
     let rounds = a.rounds.iter().flat_map(|r| [&r.send, &r.update].into_iter().chain(&r.ready));
-    let safety = a.specs.iter().filter(|s| s.kind == Kind::Safety).map(|s| &s.function);
+    let safety = a.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| &s.function);
     rounds.chain(&a.functions).chain(safety).filter_map(|f| f.body.as_ref().ok())
 }
 
@@ -79,8 +79,8 @@ fn input_field(a: &Algorithm) -> Option<String> {
     let (parameter, body) = (a.init.params.first()?, a.init.body.as_ref().ok()?);
     let mut found = None;
     body.walk(&mut |e| {
-        if let Node::Struct(_, fields, _) = &e.node {
-            let input = fields.iter().find(|(_, e)| matches!(&e.node, Node::Var(v) if v == parameter));
+        if let ExprNode::Struct(_, fields, _) = &e.node {
+            let input = fields.iter().find(|(_, e)| matches!(&e.node, ExprNode::Var(v) if v == parameter));
             found = found.take().or(input.map(|(name, _)| name.clone()));
         }
     });
@@ -89,13 +89,13 @@ fn input_field(a: &Algorithm) -> Option<String> {
 
 /// `k * e > m * n` with numbers k and m; either side may come first.
 fn threshold(e: &Expr) -> Option<(u64, u64)> {
-    let Node::Op(op, a, b) = &e.node else { return None };
+    let ExprNode::Op(op, a, b) = &e.node else { return None };
     let (large, small) = match op {
         Op::Gt | Op::Ge => (a, b),
         Op::Lt | Op::Le => (b, a),
         _ => return None,
     };
-    let is_n = |e: &Expr| matches!(&e.node, Node::Method(m, ..) if m == "n");
+    let is_n = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "n");
     // Of the two sides only the one that is not n counts something; `n > k * count` asks the same of the rest.
     match (multiple(large), multiple(small)) {
         ((k, of), (m, n)) | ((m, n), (k, of)) if is_n(n) && !is_n(of) && k > m => Some((k, m)),
@@ -106,7 +106,7 @@ fn threshold(e: &Expr) -> Option<(u64, u64)> {
 /// `k * e` as (k, e).
 fn multiple(e: &Expr) -> (u64, &Expr) {
     match &e.node {
-        Node::Op(Op::Mul, k, of) if let Node::Nat(k) = k.node => (k, of),
+        ExprNode::Op(Op::Mul, k, of) if let ExprNode::Nat(k) = k.node => (k, of),
         _ => (1, e),
     }
 }

@@ -5,7 +5,7 @@
 use crate::not_tested::not_tested;
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
-use heardof_core::ir::{Algorithm, Node};
+use heardof_core::ir::{Algorithm, ExprNode};
 use heardof_infer::candidate::source;
 use heardof_infer::{InferError, Report, Settings, infer};
 use heardof_prove::solver::Choice;
@@ -43,8 +43,8 @@ fn what_does_not_hold_is_not_proved() {
     let mut algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
     // A third of the messages instead of two thirds: two values can both have so many.
     algorithm.rounds[0].update.body.as_mut().expect("it has a text").walk_mut(&mut |e| {
-        if e.node == Node::Nat(3) {
-            e.node = Node::Nat(6);
+        if e.node == ExprNode::Nat(3) {
+            e.node = ExprNode::Nat(6);
         }
     });
     let Some(report) = report(&algorithm, 600) else { return };

@@ -127,22 +127,22 @@ impl Admin {
 ///
 /// # Errors
 /// If nobody answers there.
-pub fn members(access: &Access, door: SocketAddr) -> io::Result<Members> {
-    Admin::new(access, door.into()).members()
+pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Members> {
+    Admin::new(access, client_address.into()).members()
 }
 
 /// Has a replica taken in, and says who they are then. If one with its address is there already, that is not changed: see [`Member::life`].
 ///
 /// # Errors
 /// If nobody answers, or it is refused.
-pub fn join(access: &Access, door: SocketAddr, member: Member) -> io::Result<Members> {
-    Admin::new(access, door.into()).add(member)
+pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::Result<Members> {
+    Admin::new(access, client_address.into()).add(member)
 }
 
 /// Has the replica with this address removed.
 ///
 /// # Errors
 /// If nobody answers, or it is refused.
-pub fn remove(access: &Access, door: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
-    Admin::new(access, door.into()).remove(&peer.to_string())
+pub fn remove(access: &Access, client_address: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
+    Admin::new(access, client_address.into()).remove(&peer.to_string())
 }

@@ -14,8 +14,8 @@ mod batches;
 pub(crate) use batches::visit_file;
 
 use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::{StateMachine, TakePiece};
-use crate::planted::{Bug, planted};
 use crate::replica::{Incarnations, Past, Replica, Vote, WINDOW};
 use heardof_core::Phase;
 use heardof_node::InstanceId;
@@ -141,7 +141,7 @@ impl Journal {
         for (slot, kept) in replica.votes_to_store() {
             self.waits.push((slot, kept.round));
             // What a slot has decided may have been learned while its instance went on here. Its votes must not be taken for that.
-            if slot >= self.noted && !planted(Bug::VoteUnkept) {
+            if slot >= self.noted && !injected(Bug::VoteUnkept) {
                 self.size += kept.x.bytes().len();
                 put_vote(&mut self.log, slot, &kept);
                 self.votes.insert(slot, kept);

@@ -75,13 +75,13 @@ pub mod events;
 mod files;
 mod frozen;
 mod handle;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
 pub mod journal;
 mod machine;
 mod members;
-#[cfg(feature = "canaries")]
-pub mod planted;
-#[cfg(not(feature = "canaries"))]
-mod planted;
 mod progress;
 pub mod replica;
 mod run;

@@ -74,9 +74,9 @@ use recovery::Recovery;
 use voting::Voting;
 
 use crate::batch::{Batch, MAX_COMMAND, Record};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::Members;
-use crate::planted::{Bug, planted};
 use crate::sessions::Sessions;
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
@@ -344,7 +344,7 @@ impl<S: StateMachine> Replica<S> {
             };
             let last = self.sessions.last_mut(sessions, session);
             // Not the next one: it was executed before, or comes again after the one that is missing.
-            let again = planted(Bug::Twice) && number == *last;
+            let again = injected(Bug::Twice) && number == *last;
             if number != last.wrapping_add(1) && !again {
                 executed.has_gap |= incarnation == self.incarnation && number.wrapping_sub(*last) < 1 << 31;
                 continue;
@@ -385,7 +385,8 @@ impl<S> fmt::Debug for Replica<S> {
 
 /// What a reason to forward commands was called.
 #[deprecated(note = "renamed to `ForwardReason`")]
-pub type Errand = ForwardReason;
+#[doc(hidden)]
+pub use ForwardReason as Errand;
 
 /// What incarnations were called.
 #[doc(hidden)]

@@ -72,13 +72,13 @@ pub fn run<S: StateMachine, F: Protocol>(setup: &Setup, machine: S, protocol: F)
     run_as(&setup.into(), &Start::Member, machine, protocol)
 }
 
-/// Joins the replicas of which one lets clients in at `door`, and then does the same as [`run`]. `setup` knows of no other replica than this one, and
+/// Joins the replicas of which one lets clients in at `client_address`, and then does the same as [`run`]. `setup` knows of no other replica than this one, and
 /// has a disk.
 ///
 /// # Errors
 /// As for [`run`]; also if nobody is there, or does not let it in.
-pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, door: SocketAddr, machine: S, protocol: F) -> Result<Served, NetError> {
-    run_as(&setup.into(), &Start::Join(door.into()), machine, protocol)
+pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, client_address: SocketAddr, machine: S, protocol: F) -> Result<Served, NetError> {
+    run_as(&setup.into(), &Start::Join(client_address.into()), machine, protocol)
 }
 
 /// The same as [`run`] and [`join`], with all settings.

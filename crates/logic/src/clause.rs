@@ -18,7 +18,7 @@ mod skolem;
 #[cfg(test)]
 mod tests;
 
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -71,7 +71,7 @@ pub struct Clauses {
     /// Sort of the elements and template to functor: comprehensions equal up to parameters share one.
     templates: BTreeMap<(Sort, Term), Fun>,
     /// The variables that stand for parameters in templates, by sort and position.
-    slots: BTreeMap<(Sort, usize), Var>,
+    formals: BTreeMap<(Sort, usize), Var>,
     /// The variables that stand for the element and for inner binders.
     inner: BTreeMap<(Sort, usize), Var>,
 }
@@ -99,17 +99,17 @@ impl Clauses {
 
     /// Cuts a Skolemised formula under the quantifiers of `scope` into clauses.
     fn split(&mut self, terms: &mut Terms, formula: Term, scope: &[Var], source: Source) {
-        if !terms.facts(formula).quantified && !matches!(terms.node(formula), Node::And(_)) {
+        if !terms.facts(formula).quantified && !matches!(terms.node(formula), TermNode::And(_)) {
             self.push(terms, formula, scope, source);
             return;
         }
         match terms.node(formula).clone() {
-            Node::And(list) => list.iter().for_each(|&part| self.split(terms, part, scope, source)),
-            Node::Forall(vars, body) => {
+            TermNode::And(list) => list.iter().for_each(|&part| self.split(terms, part, scope, source)),
+            TermNode::Forall(vars, body) => {
                 let scope: Vec<Var> = scope.iter().chain(vars.iter()).copied().collect();
                 self.split(terms, body, &scope, source);
             }
-            Node::Or(list) => self.split_disjunction(terms, &list, scope, source),
+            TermNode::Or(list) => self.split_disjunction(terms, &list, scope, source),
             node => unreachable!("not in Skolem normal form: {node:?}"),
         }
     }
@@ -123,7 +123,7 @@ impl Clauses {
                 parts.push(part);
                 continue;
             }
-            if let (1, Node::Forall(vars, body)) = (quantified, terms.node(part).clone()) {
+            if let (1, TermNode::Forall(vars, body)) = (quantified, terms.node(part).clone()) {
                 let whole = terms.or(list.iter().map(|&p| if p == part { body } else { p }));
                 let scope: Vec<Var> = scope.iter().chain(vars.iter()).copied().collect();
                 self.split(terms, whole, &scope, source);
@@ -136,7 +136,7 @@ impl Clauses {
             let atom = terms.app(name, &arguments);
             parts.push(atom);
             let not_atom = terms.not(atom);
-            let conjuncts = if let Node::And(list) = terms.node(part) { list.to_vec() } else { vec![part] };
+            let conjuncts = if let TermNode::And(list) = terms.node(part) { list.to_vec() } else { vec![part] };
             for conjunct in conjuncts {
                 let implied = terms.or([not_atom, conjunct]);
                 self.split(terms, implied, scope, source);
@@ -148,7 +148,7 @@ impl Clauses {
 
     fn push(&mut self, terms: &mut Terms, matrix: Term, scope: &[Var], source: Source) {
         let matrix = self.expand(terms, matrix);
-        if *terms.node(matrix) == Node::Bool(true) {
+        if *terms.node(matrix) == TermNode::Bool(true) {
             return;
         }
         let variables = scope.iter().copied().filter(|v| terms.free(matrix).contains(v)).collect();
@@ -165,7 +165,7 @@ impl Clauses {
         }
         let node = terms.node(formula).clone();
         let result = match node {
-            Node::Member(element, set) => match self.membership(terms, element, set) {
+            TermNode::Member(element, set) => match self.membership(terms, element, set) {
                 Some(body) => self.expand_within(terms, body, memo),
                 None => formula,
             },
@@ -179,7 +179,7 @@ impl Clauses {
     }
     /// The formula that says `element ∈ set`, if `set` has a quantifier-free definition.
     pub fn membership(&self, terms: &mut Terms, element: Term, set: Term) -> Option<Term> {
-        let Node::App(fun, arguments) = terms.node(set).clone() else { return None };
+        let TermNode::App(fun, arguments) = terms.node(set).clone() else { return None };
         let definition = self.definitions.get(&fun)?;
         if terms.facts(definition.body).quantified {
             return None;
@@ -193,7 +193,7 @@ impl Clauses {
 /// Whether a function of sets occurs: sets are not values to the engine.
 fn takes_sets(terms: &Terms, term: Term) -> bool {
     let own = match terms.node(term) {
-        Node::App(_, list) => list.iter().any(|&a| terms.sort(a).element().is_some()),
+        TermNode::App(_, list) => list.iter().any(|&a| terms.sort(a).element().is_some()),
         _ => false,
     };
     own || terms.children(term).into_iter().any(|c| takes_sets(terms, c))

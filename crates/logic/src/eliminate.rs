@@ -7,20 +7,20 @@
 //! Worked example: "all estimates are equal, and who decided did so on them", `∃v. ∀i. v = x(i) ∧ (decided(i) ⇒ v = d(i))`, becomes
 //! `(∀i, j. x(i) = x(j)) ∧ ∀i. decided(i) ⇒ x(i) = d(i)`.
 
-use crate::planted::{PHASE_IS_COUNT, planted};
-use crate::term::{Node, Term, Terms, Var};
+use crate::injected_bug::{PHASE_IS_COUNT, injected};
+use crate::term::{Term, TermNode, Terms, Var};
 
 /// The same formula without such quantifiers.
 pub fn eliminate(terms: &mut Terms, formula: Term) -> Term {
     let node = terms.node(formula).clone();
     match &node {
-        Node::Not(_) | Node::And(_) | Node::Or(_) | Node::Ite(..) | Node::Forall(..) | Node::Exists(..) => {}
+        TermNode::Not(_) | TermNode::And(_) | TermNode::Or(_) | TermNode::Ite(..) | TermNode::Forall(..) | TermNode::Exists(..) => {}
         _ => return formula,
     }
     let children: Vec<Term> = terms.children(formula).into_iter().map(|c| eliminate(terms, c)).collect();
     match node {
-        Node::Forall(variables, _) => terms.forall(&variables, children[0]),
-        Node::Exists(variables, _) => without(terms, &variables, children[0]),
+        TermNode::Forall(variables, _) => terms.forall(&variables, children[0]),
+        TermNode::Exists(variables, _) => without(terms, &variables, children[0]),
         node => terms.rebuild(&node, &children),
     }
 }
@@ -47,7 +47,7 @@ fn at_a_point(terms: &mut Terms, variable: Var, parts: &[Term]) -> Option<Term> 
 /// `∃v. (∀i. v = t(i) ∧ φ(i, v)) ∧ ψ(v)` as `(∀i, j. t(i) = t(j)) ∧ ∀i. φ(i, t(i)) ∧ ψ(t(i))`.
 fn shared(terms: &mut Terms, variable: Var, parts: &[Term]) -> Option<Term> {
     let (place, bound, body, value) = parts.iter().enumerate().find_map(|(place, &part)| {
-        let Node::Forall(bound, body) = terms.node(part).clone() else { return None };
+        let TermNode::Forall(bound, body) = terms.node(part).clone() else { return None };
         let value = terms.conjuncts(body).into_iter().find_map(|inner| equal_to(terms, variable, inner))?;
         // A value that is the same for all processes is a point.
         terms.free(value).iter().any(|v| bound.contains(v)).then_some((place, bound, body, value))
@@ -79,7 +79,7 @@ fn shared(terms: &mut Terms, variable: Var, parts: &[Term]) -> Option<Term> {
 /// What the part `v = t` says the variable is.
 fn equal_to(terms: &mut Terms, variable: Var, part: Term) -> Option<Term> {
     let name = terms.var(variable);
-    let Node::Eq(a, b) = *terms.node(part) else { return None };
+    let TermNode::Eq(a, b) = *terms.node(part) else { return None };
     let value = if a == name {
         b
     } else if b == name {
@@ -88,14 +88,14 @@ fn equal_to(terms: &mut Terms, variable: Var, part: Term) -> Option<Term> {
         return None;
     };
     // A phase's number is equal to a count, and does not stand in its place.
-    ((terms.fits(value, terms.variable_sort(variable)) || planted(&PHASE_IS_COUNT)) && !terms.free(value).contains(&variable))
+    ((terms.fits(value, terms.variable_sort(variable)) || injected(&PHASE_IS_COUNT)) && !terms.free(value).contains(&variable))
         .then_some(value)
 }
 
 /// What the part `∀e. e ∈ A ⇔ ψ(e)` says the variable A is.
 fn members(terms: &mut Terms, variable: Var, part: Term) -> Option<Term> {
-    let Node::Forall(bound, body) = terms.node(part).clone() else { return None };
-    let ([element], Node::Eq(a, b)) = (&*bound, terms.node(body).clone()) else { return None };
+    let TermNode::Forall(bound, body) = terms.node(part).clone() else { return None };
+    let ([element], TermNode::Eq(a, b)) = (&*bound, terms.node(body).clone()) else { return None };
     let (name, set) = (terms.var(*element), terms.var(variable));
     let inside = terms.member(name, set);
     let property = if a == inside {
@@ -151,7 +151,7 @@ mod tests {
 
     fn has_values_bound(terms: &Terms, formula: Term) -> bool {
         let here = match terms.node(formula) {
-            Node::Exists(variables, _) => variables.iter().any(|&v| terms.variable_sort(v) != Sort::Process),
+            TermNode::Exists(variables, _) => variables.iter().any(|&v| terms.variable_sort(v) != Sort::Process),
             _ => false,
         };
         here || terms.children(formula).into_iter().any(|c| has_values_bound(terms, c))

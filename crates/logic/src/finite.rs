@@ -30,7 +30,7 @@ pub use tight::tightest;
 pub use zero::from_zero;
 
 use crate::solver::{Answer, Solver, SolverError};
-use crate::term::{Fun, Node, Sort, Term, Terms};
+use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -119,7 +119,7 @@ fn attempt(solver: &mut Solver, terms: &Terms, formulas: &[Term], scope: &Scope)
     let mut expanded = Vec::new();
     for &formula in formulas {
         let ground = expander.expand(formula)?;
-        if *expander.ground.node(ground) == Node::Bool(false) {
+        if *expander.ground.node(ground) == TermNode::Bool(false) {
             return Ok(None);
         }
         expanded.push(ground);
@@ -198,13 +198,13 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             continue;
         }
         match terms.node(term) {
-            Node::Int(value) if value.unsigned_abs() < 1 << 40 => {
+            TermNode::Int(value) if value.unsigned_abs() < 1 << 40 => {
                 mentioned.numerals.insert(*value);
             }
-            Node::Var(var) => {
+            TermNode::Var(var) => {
                 mentioned.sorts.insert(terms.variable_sort(*var));
             }
-            Node::App(fun, list) if Some(*fun) != terms.find("n") => {
+            TermNode::App(fun, list) if Some(*fun) != terms.find("n") => {
                 let symbol = terms.symbol(*fun);
                 mentioned.functions.insert(*fun);
                 mentioned.sorts.extend(symbol.arguments.iter().copied().chain([symbol.result]));

@@ -34,7 +34,7 @@ mod values;
 use crate::clause::Clauses;
 use crate::effort::Meter;
 use crate::solver::{Answer, Solver, SolverError};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
 use instances::{Bounds, Instance, Instances};
@@ -406,12 +406,12 @@ fn ground_terms(terms: &Terms, matrix: Term) -> Vec<Term> {
         if !seen.insert(term) {
             continue;
         }
-        if let Node::App(fun, list) = terms.node(term) {
+        if let TermNode::App(fun, list) = terms.node(term) {
             let sort = terms.sort(term);
             if !terms.facts(term).open && sort != Sort::Bool && sort.element().is_none() && Some(*fun) != n {
                 found.push(term);
             }
-            found.extend(list.iter().filter(|&&argument| matches!(terms.node(argument), Node::Int(_))));
+            found.extend(list.iter().filter(|&&argument| matches!(terms.node(argument), TermNode::Int(_))));
         }
         pending.extend(terms.children(term));
     }

@@ -16,14 +16,14 @@ pub mod effort;
 pub mod eliminate;
 pub mod finite;
 pub mod ground;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 #[cfg(test)]
 #[path = "../../prove/tests/support/not_tested.rs"]
 mod not_tested;
 pub mod pieces;
-#[cfg(not(feature = "canaries"))]
-mod planted;
-#[cfg(feature = "canaries")]
-pub mod planted;
 pub mod sexp;
 pub mod smtlib;
 pub mod solve;

@@ -3,17 +3,17 @@
 //! Worked example: `∀i. (if c(i) then x_(i) = v else x_(i) = x(i)) ∧ y_(i) = y(i)` is three pieces: `∀i. ¬c(i) ∨ x_(i) = v`,
 //! `∀i. c(i) ∨ x_(i) = x(i)` and `∀i. y_(i) = y(i)`. Their conjunction is equivalent to the whole.
 
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 
 /// Formulas whose conjunction is equivalent to the formula.
 pub fn cut(terms: &mut Terms, formula: Term) -> Vec<Term> {
     match terms.node(formula).clone() {
-        Node::And(list) => list.iter().flat_map(|&part| cut(terms, part)).collect(),
-        Node::Forall(vars, body) => {
+        TermNode::And(list) => list.iter().flat_map(|&part| cut(terms, part)).collect(),
+        TermNode::Forall(vars, body) => {
             let parts = cut(terms, body);
             parts.into_iter().map(|part| terms.forall(&vars, part)).collect()
         }
-        Node::Ite(condition, a, b) => {
+        TermNode::Ite(condition, a, b) => {
             let not = terms.not(condition);
             let mut parts: Vec<Term> = cut(terms, a).into_iter().map(|part| terms.or([not, part])).collect();
             parts.extend(cut(terms, b).into_iter().map(|part| terms.or([condition, part])));
@@ -26,8 +26,8 @@ pub fn cut(terms: &mut Terms, formula: Term) -> Vec<Term> {
 /// The conjuncts of a goal, each a question of its own, also under quantifiers and beside one disjunct.
 pub fn goals(terms: &mut Terms, goal: Term) -> Vec<Term> {
     match terms.node(goal).clone() {
-        Node::And(list) => list.iter().flat_map(|part| goals(terms, *part)).collect(),
-        Node::Forall(variables, body) => {
+        TermNode::And(list) => list.iter().flat_map(|part| goals(terms, *part)).collect(),
+        TermNode::Forall(variables, body) => {
             let parts = goals(terms, body);
             let many = parts.len() > 1;
             let close = |part| {
@@ -37,7 +37,7 @@ pub fn goals(terms: &mut Terms, goal: Term) -> Vec<Term> {
             parts.into_iter().map(close).collect()
         }
         // `a ∨ b ∧ c`: each of `a ∨ b` and `a ∨ c` is a smaller question. Of several conjunctions none is distributed.
-        Node::Or(list) => {
+        TermNode::Or(list) => {
             let parts: Vec<Vec<Term>> = list.iter().map(|part| goals(terms, *part)).collect();
             let mut several = parts.iter().enumerate().filter(|(_, parts)| parts.len() > 1);
             let (Some((k, found)), None) = (several.next(), several.next()) else { return vec![goal] };

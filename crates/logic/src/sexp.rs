@@ -30,12 +30,12 @@ pub struct Sexp {
     /// Where it begins.
     pub at: Place,
     /// What it is.
-    pub kind: Kind,
+    pub kind: SexpKind,
 }
 
 /// The kinds of s-expression.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum SexpKind {
     /// A symbol, keyword or number; bars of a quoted symbol are taken off.
     Atom(String),
     /// A string literal, without its quotes.
@@ -48,14 +48,14 @@ impl Sexp {
     /// The atom's text.
     pub fn atom(&self) -> Option<&str> {
         match &self.kind {
-            Kind::Atom(text) => Some(text),
+            SexpKind::Atom(text) => Some(text),
             _ => None,
         }
     }
     /// The list's elements.
     pub fn list(&self) -> Option<&[Sexp]> {
         match &self.kind {
-            Kind::List(list) => Some(list),
+            SexpKind::List(list) => Some(list),
             _ => None,
         }
     }
@@ -66,12 +66,12 @@ impl Sexp {
     /// The integer that `5` and `(- 5)` are.
     pub fn integer(&self) -> Option<i64> {
         match &self.kind {
-            Kind::Atom(text) => text.parse().ok(),
-            Kind::List(list) => match list.as_slice() {
+            SexpKind::Atom(text) => text.parse().ok(),
+            SexpKind::List(list) => match list.as_slice() {
                 [minus, number] if minus.atom() == Some("-") => format!("-{}", number.atom()?).parse().ok(),
                 _ => None,
             },
-            Kind::Text(_) => None,
+            SexpKind::Text(_) => None,
         }
     }
     /// The truth value that `true` and `false` are.
@@ -87,12 +87,12 @@ impl Sexp {
 impl fmt::Display for Sexp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.kind {
-            Kind::Atom(text) if text.is_empty() || text.chars().any(|c| c.is_whitespace() || "()\";|".contains(c)) => {
+            SexpKind::Atom(text) if text.is_empty() || text.chars().any(|c| c.is_whitespace() || "()\";|".contains(c)) => {
                 write!(f, "|{text}|")
             }
-            Kind::Atom(text) => f.write_str(text),
-            Kind::Text(text) => write!(f, "\"{}\"", text.replace('"', "\"\"")),
-            Kind::List(list) => {
+            SexpKind::Atom(text) => f.write_str(text),
+            SexpKind::Text(text) => write!(f, "\"{}\"", text.replace('"', "\"\"")),
+            SexpKind::List(list) => {
                 f.write_str("(")?;
                 for (k, element) in list.iter().enumerate() {
                     f.write_str(if k == 0 { "" } else { " " })?;
@@ -138,7 +138,7 @@ pub fn read(text: &str) -> Result<Vec<Sexp>, Malformed> {
                 continue;
             }
             Token::Close => match open.pop() {
-                Some((at, list)) => Sexp { at, kind: Kind::List(list) },
+                Some((at, list)) => Sexp { at, kind: SexpKind::List(list) },
                 None => return Err(Malformed { at, what: "this `)` closes nothing" }),
             },
             Token::Leaf(kind) => Sexp { at, kind },
@@ -154,7 +154,7 @@ pub fn read(text: &str) -> Result<Vec<Sexp>, Malformed> {
 enum Token {
     Open,
     Close,
-    Leaf(Kind),
+    Leaf(SexpKind),
 }
 
 struct Reader<'a> {
@@ -185,9 +185,9 @@ impl Reader<'_> {
                 }
                 '(' => Token::Open,
                 ')' => Token::Close,
-                '|' => Token::Leaf(Kind::Atom(self.until('|').ok_or(Malformed { at, what: "this `|` has no second" })?)),
-                '"' => Token::Leaf(Kind::Text(self.text().ok_or(Malformed { at, what: "this string is never closed" })?)),
-                _ => Token::Leaf(Kind::Atom(self.atom(c))),
+                '|' => Token::Leaf(SexpKind::Atom(self.until('|').ok_or(Malformed { at, what: "this `|` has no second" })?)),
+                '"' => Token::Leaf(SexpKind::Text(self.text().ok_or(Malformed { at, what: "this string is never closed" })?)),
+                _ => Token::Leaf(SexpKind::Atom(self.atom(c))),
             };
             return Ok(Some((at, token)));
         }
@@ -223,6 +223,10 @@ impl Reader<'_> {
         text
     }
 }
+
+#[deprecated(note = "renamed to `SexpKind`")]
+#[doc(hidden)]
+pub use SexpKind as Kind;
 
 #[cfg(test)]
 mod tests {
@@ -272,11 +276,11 @@ mod tests {
     fn any_sexp() -> impl Strategy<Value = Sexp> {
         let at = Place { line: 1, column: 1 };
         let leaf = prop_oneof![
-            "[^|]{0,6}".prop_map(move |text| Sexp { at, kind: Kind::Atom(text) }),
-            any::<String>().prop_map(move |text| Sexp { at, kind: Kind::Text(text) }),
+            "[^|]{0,6}".prop_map(move |text| Sexp { at, kind: SexpKind::Atom(text) }),
+            any::<String>().prop_map(move |text| Sexp { at, kind: SexpKind::Text(text) }),
         ];
         leaf.prop_recursive(4, 30, 5, move |inner| {
-            prop::collection::vec(inner, 0..5).prop_map(move |list| Sexp { at, kind: Kind::List(list) })
+            prop::collection::vec(inner, 0..5).prop_map(move |list| Sexp { at, kind: SexpKind::List(list) })
         })
     }
 

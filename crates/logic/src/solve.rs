@@ -22,7 +22,7 @@ use crate::clock::Stopwatch;
 use crate::finite::{self, Model, Outcome, Sizes};
 use crate::smtlib::{self, NEGATED_CONCLUSION, Script, Unreadable};
 use crate::solver::{Choice, Options, Solver, SolverError};
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use std::fmt;
 use std::time::Duration;
 
@@ -267,5 +267,5 @@ impl Run<'_> {
 
 /// Whether an assertion is false by itself.
 fn contradiction(terms: &Terms, formulas: &[Term]) -> bool {
-    formulas.iter().any(|&f| *terms.node(f) == Node::Bool(false))
+    formulas.iter().any(|&f| *terms.node(f) == TermNode::Bool(false))
 }

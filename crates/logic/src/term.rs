@@ -146,7 +146,7 @@ pub struct Symbol {
 
 /// The kinds of term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Node {
+pub enum TermNode {
     /// A truth value.
     Bool(bool),
     /// An integer; fits every number sort.
@@ -201,7 +201,7 @@ pub struct Facts {
 /// The terms of one problem, and its symbols and variables.
 #[derive(Clone, Debug, Default)]
 pub struct Terms {
-    nodes: Vec<Node>,
+    nodes: Vec<TermNode>,
     facts: Vec<Facts>,
     index: Index,
     symbols: Vec<Symbol>,
@@ -212,7 +212,7 @@ pub struct Terms {
 }
 
 #[expect(clippy::disallowed_types, reason = "the default hasher is random; this one has fixed keys")]
-type Index = std::collections::HashMap<Node, Term, std::hash::BuildHasherDefault<std::hash::DefaultHasher>>;
+type Index = std::collections::HashMap<TermNode, Term, std::hash::BuildHasherDefault<std::hash::DefaultHasher>>;
 
 impl Terms {
     /// No terms yet but the symbol `n`, the number of processes.
@@ -285,7 +285,7 @@ impl Terms {
     // Reading.
 
     /// What `term` is.
-    pub fn node(&self, term: Term) -> &Node {
+    pub fn node(&self, term: Term) -> &TermNode {
         &self.nodes[term.0 as usize]
     }
     /// What is known of it.
@@ -315,7 +315,7 @@ impl Terms {
         let mut pending = formulas.to_vec();
         while let Some(term) = pending.pop() {
             if seen.insert(term) {
-                if let Node::App(fun, _) = self.node(term) {
+                if let TermNode::App(fun, _) = self.node(term) {
                     found.insert(*fun);
                 }
                 pending.extend(self.children(term));
@@ -327,15 +327,24 @@ impl Terms {
     pub fn children(&self, term: Term) -> Vec<Term> {
         Terms::children_of(self.node(term))
     }
-    fn children_of(node: &Node) -> Vec<Term> {
+    fn children_of(node: &TermNode) -> Vec<Term> {
         match node {
-            Node::Bool(_) | Node::Int(_) | Node::Var(_) => Vec::new(),
-            Node::App(_, list) | Node::And(list) | Node::Or(list) | Node::Add(list) => list.to_vec(),
-            Node::Not(a) | Node::Mul(_, a) | Node::Forall(_, a) | Node::Exists(_, a) | Node::Card(a) | Node::Comprehension(_, a) => {
+            TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => Vec::new(),
+            TermNode::App(_, list) | TermNode::And(list) | TermNode::Or(list) | TermNode::Add(list) => list.to_vec(),
+            TermNode::Not(a)
+            | TermNode::Mul(_, a)
+            | TermNode::Forall(_, a)
+            | TermNode::Exists(_, a)
+            | TermNode::Card(a)
+            | TermNode::Comprehension(_, a) => {
                 vec![*a]
             }
-            Node::Eq(a, b) | Node::Le(a, b) | Node::Lt(a, b) | Node::Member(a, b) => vec![*a, *b],
-            Node::Ite(a, b, c) => vec![*a, *b, *c],
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => vec![*a, *b],
+            TermNode::Ite(a, b, c) => vec![*a, *b, *c],
         }
     }
 }
+
+#[deprecated(note = "renamed to `TermNode`")]
+#[doc(hidden)]
+pub use TermNode as Node;

@@ -74,7 +74,7 @@ impl Options {
 
 /// What a process says while it runs.
 #[derive(Clone, PartialEq, Debug)]
-pub enum News<'a> {
+pub enum Event<'a> {
     /// Something of its node.
     Output(&'a Output),
     /// It comes back with outputs, fields and values, that it had before it crashed.
@@ -155,7 +155,7 @@ struct Driver<'a, P: Specified> {
     hosted: Hosted<P, Single<P>>,
     monitor: Monitor<P>,
     options: &'a Options,
-    on_news: &'a mut dyn FnMut(&News<'_>),
+    on_news: &'a mut dyn FnMut(&Event<'_>),
     /// Whether it has said that the disk is full.
     waits_for_room: bool,
     outcome: Outcome,
@@ -179,7 +179,7 @@ pub fn run<P: Specified>(
     me: Pid,
     input: P::Input,
     options: &Options,
-    on_news: &mut dyn FnMut(&News<'_>),
+    on_news: &mut dyn FnMut(&Event<'_>),
 ) -> Result<Outcome, NetError> {
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
     let (host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
@@ -198,7 +198,7 @@ fn run_on<P: Specified>(
     me: Pid,
     input: P::Input,
     options: &Options,
-    on_news: &mut dyn FnMut(&News<'_>),
+    on_news: &mut dyn FnMut(&Event<'_>),
 ) -> Result<Outcome, NetError> {
     let parameters: P::Parameters = cluster.parameters()?;
     let n = cluster.n();
@@ -311,20 +311,20 @@ impl<P: Specified> Driver<'_, P> {
                 Output::Record(Record::Round(record)) => {
                     let heard = record.heard.iter().map(|(q, _)| *q).collect();
                     for predicate in monitor.round(record.round, heard, record.coin.unwrap_or(false)) {
-                        on_news(&News::Broken { predicate, round: record.round });
+                        on_news(&Event::Broken { predicate, round: record.round });
                     }
                 }
                 _ => {}
             }
-            on_news(&News::Output(output));
+            on_news(&Event::Output(output));
         })?;
         while let Some(refused) = host.refused() {
-            on_news(&News::Refused(&refused));
+            on_news(&Event::Refused(&refused));
             outcome.refused.push(refused);
         }
         if host.is_disk_full() != *waits_for_room {
             *waits_for_room = host.is_disk_full();
-            on_news(if *waits_for_room { &News::DiskFull } else { &News::DiskHasRoom });
+            on_news(if *waits_for_room { &Event::DiskFull } else { &Event::DiskHasRoom });
         }
         // A process that comes back with its decision has told it in another life.
         if let Some(outputs) = hosted.app.0.take()
@@ -334,7 +334,7 @@ impl<P: Specified> Driver<'_, P> {
             let fields = P::fields().into_iter().filter(|field| field.output);
             let told: Vec<(&'static str, Datum)> = fields.filter_map(|f| Some((f.name, datum.field(f.name)?.clone()))).collect();
             outcome.outputs = told.iter().map(|(field, value)| (*field, value.clone(), round)).collect();
-            on_news(&News::Remembered(&told));
+            on_news(&Event::Remembered(&told));
         }
         Ok(())
     }

@@ -5,7 +5,7 @@
 
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROUNDS_AHEAD};
-use heardof_node::wire::{self, Header, Kind, Section};
+use heardof_node::wire::{self, Header, Section, SectionKind};
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
 
@@ -43,7 +43,7 @@ impl Garbage {
 
     /// A frame of the cluster, but for its round and payload, which no process would send.
     fn frame(&mut self, header: Header) -> Vec<u8> {
-        let kind = [Kind::Message, Kind::Pull, Kind::Ask][self.below(3) as usize];
+        let kind = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask][self.below(3) as usize];
         let round = (MAX_ROUNDS_AHEAD << 8) + (self.random() >> 1);
         let length = self.below(40);
         let payload = self.bytes(length);
@@ -90,7 +90,8 @@ impl Garbage {
             7 => {
                 // A round that may well be the current one, a payload that is a message of no type in use.
                 let mut sections = vec![];
-                let (kind, payload) = if self.below(2) == 0 { (Kind::Message, [0xff; 97]) } else { (Kind::Decision, [0xff; 97]) };
+                let (kind, payload) =
+                    if self.below(2) == 0 { (SectionKind::Message, [0xff; 97]) } else { (SectionKind::Decision, [0xff; 97]) };
                 wire::put_section(&mut sections, &Section { kind, instance: self.below(2), count: 1, round: 0, payload: &payload });
                 wire::frame(&header, &sections)
             }

@@ -39,10 +39,10 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::unix_time;
 pub use cluster::{Cluster, Recovery, TransportKind};
-pub use driver::{Ending, News, Options, Outcome, run};
+pub use driver::{Ending, Event, Options, Outcome, run};
 pub use error::NetError;
 pub use host::frame_header;
-pub use load::{Load, Measured, Subject, load};
+pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
@@ -50,3 +50,11 @@ pub use refused::{Refused, Why};
 pub use serve::{SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 pub use thread::{Scheduler, SharedThread};
 pub use tls::{AUTHORITY, certificate_files, certificate_name};
+
+#[deprecated(note = "renamed to `Workload`")]
+#[doc(hidden)]
+pub use Workload as Subject;
+
+#[deprecated(note = "renamed to `Event`")]
+#[doc(hidden)]
+pub use Event as News;

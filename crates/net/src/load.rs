@@ -52,7 +52,7 @@ pub struct Measured {
 }
 
 /// The algorithm under load: what a process proposes in an instance, or would, and a digest of what was decided.
-pub struct Subject<P: Process> {
+pub struct Workload<P: Process> {
     /// Distinct inputs are the honest load.
     pub input: fn(InstanceId, Pid) -> P::Input,
     /// Of a state with the outputs.
@@ -61,7 +61,7 @@ pub struct Subject<P: Process> {
 
 struct Bench<'a, P: Process> {
     load: Load,
-    subject: &'a Subject<P>,
+    workload: &'a Workload<P>,
     parameters: P::Parameters,
     me: Pid,
     /// All instances before are decided here.
@@ -94,11 +94,11 @@ pub fn load<P: Process>(
     me: Pid,
     options: &ServeOptions,
     load: Load,
-    subject: &Subject<P>,
+    workload: &Workload<P>,
 ) -> Result<Measured, NetError> {
     let mut bench = Bench {
         load,
-        subject,
+        workload,
         parameters: cluster.parameters()?,
         me,
         floor: 0,
@@ -136,7 +136,7 @@ impl<P: Process> Bench<'_, P> {
         let begun = self.begun.get_or_insert_with(|| (now, cpu_time())).0;
         // Those decided out of order are not in flight any more.
         while now - begun < nanos(self.load.lasts) && self.proposed - self.count < self.load.in_flight {
-            let (id, input) = (self.proposed, (self.subject.input)(self.proposed, self.me));
+            let (id, input) = (self.proposed, (self.workload.input)(self.proposed, self.me));
             self.proposed += 1;
             self.proposed_at.push_back(now);
             self.alarms += u64::from(node.handle_propose(now, id, self.parameters.clone(), input, self).is_err());
@@ -153,7 +153,7 @@ impl<P: Process> App<P> for Bench<'_, P> {
         match instance.checked_sub(self.floor) {
             Some(k) if !is_over(k) => {
                 self.begun.get_or_insert_with(|| (self.now, cpu_time()));
-                Join::Yes { parameters: self.parameters.clone(), input: (self.subject.input)(instance, self.me) }
+                Join::Yes { parameters: self.parameters.clone(), input: (self.workload.input)(instance, self.me) }
             }
             _ => Join::Finished,
         }
@@ -169,7 +169,7 @@ impl<P: Process> App<P> for Bench<'_, P> {
         }
         self.decided[k] = true;
         self.count += 1;
-        self.digest = self.digest.wrapping_add(((self.subject.decision)(outputs) ^ instance).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        self.digest = self.digest.wrapping_add(((self.workload.decision)(outputs) ^ instance).wrapping_mul(0x9e37_79b9_7f4a_7c15));
         self.fresh.extend(self.proposed_at.get(k));
         while self.decided.front() == Some(&true) {
             self.decided.pop_front();

@@ -164,11 +164,11 @@ impl Tcp {
     /// Does what the events say.
     pub(crate) fn turn(&mut self, now: Instant, events: &Events, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
         self.now = now;
-        for slot in std::mem::take(&mut self.unread) {
-            if let Some(Some(connection)) = self.connections.get_mut(slot) {
+        for place in std::mem::take(&mut self.unread) {
+            if let Some(Some(connection)) = self.connections.get_mut(place) {
                 connection.more = false;
             }
-            self.read(slot, losses, frame);
+            self.read(place, losses, frame);
         }
         for event in events {
             match event.token() {
@@ -217,18 +217,18 @@ impl Tcp {
     /// Hands to the system as much for a peer as it takes.
     fn write(&mut self, p: usize) {
         let Some(peer) = &mut self.peers[p] else { return };
-        let Line::Up(slot) = peer.line else { return };
-        let Some(Some(connection)) = self.connections.get_mut(slot) else { return };
+        let Line::Up(place) = peer.line else { return };
+        let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         if !peer.write(connection, self.now) {
-            self.hang_up(slot);
+            self.hang_up(place);
         }
     }
 
     /// Ends a connection: dropping it closes it, and the system forgets it.
-    fn hang_up(&mut self, slot: usize) {
-        let Some(connection) = self.connections[slot].take() else { return };
+    fn hang_up(&mut self, place: usize) {
+        let Some(connection) = self.connections[place].take() else { return };
         if let Some(peer) = connection.with.and_then(|p| self.peers[p.index()].as_mut())
-            && matches!(peer.line, Line::Up(used) if used == slot)
+            && matches!(peer.line, Line::Up(used) if used == place)
         {
             peer.down(self.now);
         }
@@ -247,9 +247,9 @@ impl Tcp {
                     return;
                 }
             };
-            let Some(slot) = self.place(losses) else { continue };
+            let Some(place) = self.place(losses) else { continue };
             // A connection that the system does not watch is of no use; the peer calls again.
-            if self.registry.register(&mut stream, self.token(slot), BOTH).is_err() {
+            if self.registry.register(&mut stream, self.token(place), BOTH).is_err() {
                 continue;
             }
             // Without it frames wait for each other; it is still a connection.
@@ -258,12 +258,12 @@ impl Tcp {
                 None => Stream::Plain(stream),
                 Some(tls) => Stream::Secured(tls.accept(stream).into()),
             };
-            self.connections[slot] = Some(Connection::new(stream, address, None, self.now));
+            self.connections[place] = Some(Connection::new(stream, address, None, self.now));
         }
     }
 
-    fn token(&self, slot: usize) -> Token {
-        Token(1 + self.peers.len() + slot)
+    fn token(&self, place: usize) -> Token {
+        Token(1 + self.peers.len() + place)
     }
 
     fn free(&mut self) -> usize {
@@ -276,23 +276,23 @@ impl Tcp {
     /// Where the next call goes that is answered. If all places are taken, the oldest connection goes that has not said who it is: whoever
     /// opens many and says nothing must not keep others out.
     fn place(&mut self, losses: &mut Losses) -> Option<usize> {
-        let answered = || self.connections.iter().enumerate().filter_map(|(slot, c)| Some((slot, c.as_ref().filter(|c| !c.called)?)));
+        let answered = || self.connections.iter().enumerate().filter_map(|(place, c)| Some((place, c.as_ref().filter(|c| !c.called)?)));
         if answered().count() < CONNECTIONS_PER_PEER * self.peers.len() {
             return Some(self.free());
         }
         losses.strangers += 1;
         let oldest = answered().filter(|(_, connection)| connection.with.is_none()).min_by_key(|(_, connection)| connection.since);
-        let slot = oldest.map(|(slot, _)| slot)?;
-        self.connections[slot] = None;
-        Some(slot)
+        let place = oldest.map(|(place, _)| place)?;
+        self.connections[place] = None;
+        Some(place)
     }
 
     /// Somebody who has called has said who it is. From now on it is answered on this connection, unless this process has called as well, and
     /// has the higher id.
     #[cold]
-    fn said_hello(&mut self, slot: usize, caller: Pid) {
+    fn said_hello(&mut self, place: usize, caller: Pid) {
         let is_old = |c: &Option<Connection>| c.as_ref().is_some_and(|c| c.with == Some(caller) && !c.called);
-        let mut others: Vec<usize> = (0..self.connections.len()).filter(|k| *k != slot && is_old(&self.connections[*k])).collect();
+        let mut others: Vec<usize> = (0..self.connections.len()).filter(|k| *k != place && is_old(&self.connections[*k])).collect();
         if others.len() >= CONNECTIONS_PER_PEER {
             // It may call again where this process still holds old connections, but not without end: the places are for all.
             others.sort_by_key(|k| self.connections[*k].as_ref().map(|connection| connection.since));
@@ -315,7 +315,7 @@ impl Tcp {
         if !matches!(peer.line, Line::Calling(..)) {
             peer.out.clear();
         }
-        (peer.line, peer.written) = (Line::Up(slot), 0);
+        (peer.line, peer.written) = (Line::Up(place), 0);
         if !peer.out.is_empty() {
             self.waiting.push(caller.index());
         }
@@ -325,41 +325,41 @@ impl Tcp {
     }
 
     /// Something happened to a connection.
-    fn happened(&mut self, slot: usize, event: &Event, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
-        let Some(Some(connection)) = self.connections.get_mut(slot) else { return };
+    fn happened(&mut self, place: usize, event: &Event, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+        let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         connection.closed |= event.is_read_closed();
         // What is read may be what a secured connection waited for.
         connection.blocked = None;
         if event.is_readable() || event.is_read_closed() || event.is_error() {
-            self.read(slot, losses, frame);
+            self.read(place, losses, frame);
         }
-        let with = self.connections[slot].as_ref().and_then(|connection| connection.with);
+        let with = self.connections[place].as_ref().and_then(|connection| connection.with);
         if let Some(p) = with.filter(|p| self.peers[p.index()].as_ref().is_some_and(|peer| !peer.out.is_empty())) {
             self.write(p.index());
         }
     }
 
     /// Reads a connection and hands over its frames.
-    fn read(&mut self, slot: usize, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
-        let Some(Some(connection)) = self.connections.get_mut(slot) else { return };
+    fn read(&mut self, place: usize, losses: &mut Losses, frame: &mut impl FnMut(Pid, &[u8])) {
+        let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         let mut reading = Reading { buffer: &mut self.buffer, now: self.now, n: self.peers.len(), losses };
         let was_silent = connection.with.is_none();
         match connection.read(&mut reading, frame) {
-            Ok(true) if !std::mem::replace(&mut connection.more, true) => self.unread.push(slot),
+            Ok(true) if !std::mem::replace(&mut connection.more, true) => self.unread.push(place),
             Ok(true) => {}
             Ok(false) => connection.more = false,
             Err(_) => {
                 let (why, called) = (connection.stream.refusal(), connection.called);
-                let Some(why) = why else { return self.hang_up(slot) };
+                let Some(why) = why else { return self.hang_up(place) };
                 losses.refuse(connection.with.or(connection.stream.holder()), connection.address, why);
                 // Who has called stays until it has read why, or stalls.
                 if called {
-                    return self.hang_up(slot);
+                    return self.hang_up(place);
                 }
             }
         }
-        if was_silent && let Some(caller) = self.connections[slot].as_ref().and_then(|connection| connection.with) {
-            self.said_hello(slot, caller);
+        if was_silent && let Some(caller) = self.connections[place].as_ref().and_then(|connection| connection.with) {
+            self.said_hello(place, caller);
         }
     }
 
@@ -383,19 +383,19 @@ impl Tcp {
         // Four times as long as it took now, or what a moment of load may take.
         (peer.patience, peer.unanswered) = (((self.now - since) * 4).clamp(LOST, STALL), 0);
         ends_when_lost(&stream, peer.patience);
-        let (slot, with) = (self.free(), Pid::new(p));
+        let (place, with) = (self.free(), Pid::new(p));
         // As for those who call.
         let _ = stream.set_nodelay(true);
-        if self.registry.reregister(&mut stream, self.token(slot), BOTH).is_err() {
+        if self.registry.reregister(&mut stream, self.token(place), BOTH).is_err() {
             return;
         }
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Secured(tls.connect(stream, with).into()),
         };
-        self.connections[slot] = Some(Connection::new(stream, address, Some(with), self.now));
+        self.connections[place] = Some(Connection::new(stream, address, Some(with), self.now));
         if let Some(peer) = &mut self.peers[p] {
-            (peer.line, peer.written) = (Line::Up(slot), 0);
+            (peer.line, peer.written) = (Line::Up(place), 0);
             let first = std::mem::take(&mut peer.out);
             peer.put(&self.hello);
             peer.out.extend(first);
@@ -406,11 +406,11 @@ impl Tcp {
     fn close_what_stalls(&mut self) {
         let now = self.now;
         let stalls = |since: Instant| now >= since + STALL;
-        for slot in 0..self.connections.len() {
+        for place in 0..self.connections.len() {
             let is_stuck =
                 |c: &Connection| (c.with.is_none() || !c.half.is_empty()) && !c.more && stalls(c.since) || c.blocked.is_some_and(stalls);
-            if self.connections[slot].as_ref().is_some_and(is_stuck) {
-                self.hang_up(slot);
+            if self.connections[place].as_ref().is_some_and(is_stuck) {
+                self.hang_up(place);
             }
         }
         for peer in self.peers.iter_mut().flatten() {

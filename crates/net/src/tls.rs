@@ -58,7 +58,7 @@ pub(crate) struct Tls {
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
     /// For clients: they need no certificate.
-    door: Arc<ServerConfig>,
+    for_clients: Arc<ServerConfig>,
     /// By process.
     names: Arc<[ServerName<'static>]>,
 }
@@ -89,8 +89,8 @@ impl Tls {
         let own = credentials.chain.first().expect("one was found").clone();
         let fail = |error: &dyn Display| NetError::Certificate { path: certificate.clone(), why: error.to_string() };
         let client = credentials.client().map_err(|e| fail(&e))?.into();
-        let [server, door] = [false, true].map(|anybody| credentials.server(anybody).map(Arc::new));
-        let tls = Tls { client, server: server.map_err(|e| fail(&e))?, door: door.map_err(|e| fail(&e))?, names };
+        let [server, for_clients] = [false, true].map(|anybody| credentials.server(anybody).map(Arc::new));
+        let tls = Tls { client, server: server.map_err(|e| fail(&e))?, for_clients: for_clients.map_err(|e| fail(&e))?, names };
         // Better now than by everybody else.
         match tls.holder(&own) {
             Ok(holder) if holder == me => Ok(tls),
@@ -114,7 +114,7 @@ impl Tls {
 
     /// The same, of a client.
     pub(crate) fn let_in(&self, socket: TcpStream) -> Secured {
-        let session = ServerConnection::new(self.door.clone()).expect("a configuration with TLS 1.3 has what a connection needs");
+        let session = ServerConnection::new(self.for_clients.clone()).expect("a configuration with TLS 1.3 has what a connection needs");
         Secured { anybody: true, ..Secured::new(self, socket, session.into()) }
     }
 

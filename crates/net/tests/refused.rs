@@ -4,7 +4,7 @@ use crate::support::with_enough_time;
 use heardof::core::Pid;
 use heardof::core::spec::Specified;
 use heardof_algorithms::{ByzantineBenOr, LastVoting, OneThirdRule};
-use heardof_net::{AUTHORITY, Cluster, NetError, News, Options, Outcome, TransportKind, make_certificates, reserve_addresses, run};
+use heardof_net::{AUTHORITY, Cluster, Event, NetError, Options, Outcome, TransportKind, make_certificates, reserve_addresses, run};
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -38,7 +38,7 @@ fn go<P: Specified>(processes: &[(&Cluster, usize, P::Input, u64)], is_as_expect
         let options = Options { wait: time, gather: time / 4, linger: time, time_limit: Some(20 * time), ..Options::new(*print) };
         let mut refused = vec![];
         let ran = run::<P>(cluster, Pid::new(*k), input.clone(), &options, &mut |news| {
-            if let News::Refused(peer) = news {
+            if let Event::Refused(peer) = news {
                 refused.push(peer.to_string());
             }
         });

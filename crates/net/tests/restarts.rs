@@ -5,7 +5,7 @@ use heardof::core::spec::Specified;
 use heardof::core::trace::{Trace, fingerprint, replay};
 use heardof::core::{Datum, Pid};
 use heardof_algorithms::{BenOr, LastVoting};
-use heardof_net::{Cluster, Ending, News, Options, Outcome, TransportKind, reserve_addresses, run};
+use heardof_net::{Cluster, Ending, Event, Options, Outcome, TransportKind, reserve_addresses, run};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -42,8 +42,8 @@ impl<P: Specified> Run<P> {
                 ..Options::new(fingerprint::<P>(""))
             };
             let mut remembered = vec![];
-            let mut listen = |news: &News<'_>| {
-                if let News::Remembered(outputs) = news {
+            let mut listen = |news: &Event<'_>| {
+                if let Event::Remembered(outputs) = news {
                     remembered.extend(outputs.iter().map(|(_, value)| value.clone()));
                 }
             };

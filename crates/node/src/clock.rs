@@ -11,8 +11,8 @@
 //! Dwork, Lynch and Stockmeyer (Consensus in the presence of partial synchrony, J. ACM 1988) come by rounds that are long enough.
 
 use crate::Timing;
+use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
-use crate::planted::{Bug, planted};
 
 /// The time-out that instances start with: what the last ones needed. It grows at once and recovers slowly.
 #[derive(Debug)]
@@ -68,7 +68,7 @@ impl RoundClock {
     #[inline]
     pub(crate) fn enter(&mut self, timing: &Timing, now: u64, by_deadline: bool, patience: u64) {
         let base = timing.round_timeout.saturating_mul(patience.clamp(1, MAX_BACK_OFF));
-        if planted(Bug::TimeoutFixed) {
+        if injected(Bug::TimeoutFixed) {
             self.timeout = timing.round_timeout;
         } else if self.too_short {
             self.too_short = false;

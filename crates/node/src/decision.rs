@@ -5,9 +5,9 @@
 //! ```
 
 use crate::InstanceId;
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use crate::shared::{Doing, Shared};
-use crate::wire::{Kind, Section};
+use crate::wire::{Section, SectionKind};
 use heardof_core::Pid;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::value::decode_all;
@@ -26,8 +26,8 @@ impl<P: Process> Decision<'_, P> {
     /// Answers a section for this instance. Returns true if the section shows that its sender has finished too.
     pub(crate) fn answer(self, shared: &mut Shared, from: Pid, section: &Section<'_>) -> bool {
         match section.kind {
-            Kind::Here => {}
-            Kind::Decision => {
+            SectionKind::Here => {}
+            SectionKind::Decision => {
                 let Some((_, wants_reply)) = decode::<P>(shared, section.payload) else { return false };
                 shared.counters.decisions_known += 1;
                 if wants_reply {
@@ -36,9 +36,9 @@ impl<P: Process> Decision<'_, P> {
                 return true;
             }
             // The sender is slow, and needs no help: the last acknowledgement of every phase is late.
-            Kind::Message if self.is_of_last_phase(section.round) => shared.counters.messages_late += 1,
-            _ if planted(Bug::SilentInTheEnd) => {}
-            Kind::Message | Kind::Ask | Kind::Pull => self.send(shared, from),
+            SectionKind::Message if self.is_of_last_phase(section.round) => shared.counters.messages_late += 1,
+            _ if injected(Bug::SilentInTheEnd) => {}
+            SectionKind::Message | SectionKind::Ask | SectionKind::Pull => self.send(shared, from),
         }
         false
     }
@@ -54,7 +54,7 @@ impl<P: Process> Decision<'_, P> {
         payload.push(u8::from(!self.wants_reply));
         self.outputs.encode(&mut payload);
         shared.counters.decisions_out += 1;
-        shared.send(to, Kind::Decision, self.id, self.round, &payload);
+        shared.send(to, SectionKind::Decision, self.id, self.round, &payload);
         shared.scratch = payload;
     }
 }

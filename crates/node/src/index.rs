@@ -5,7 +5,7 @@
 //! collide cost a logarithm, not a chain. The table has at least twice as many places as there are instances, rounded up to a power of
 //! two, and the map has no more entries than there are instances.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use std::collections::BTreeMap;
 
 /// No instance is here.
@@ -32,7 +32,7 @@ impl Index {
     #[inline]
     pub(crate) fn get(&self, id: u64) -> Option<u32> {
         let (at, place) = self.table[self.cell(id)];
-        if (at == id || planted(Bug::NumbersMeet)) && place != NONE {
+        if (at == id || injected(Bug::NumbersMeet)) && place != NONE {
             return Some(place);
         }
         if self.met.is_empty() { None } else { self.met.get(&id).copied() }

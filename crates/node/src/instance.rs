@@ -27,11 +27,11 @@ pub(crate) use recovered::{Ended, Remembered};
 use crate::InstanceId;
 use crate::clock::RoundClock;
 use crate::early::Early;
+use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_REQUESTS;
 use crate::output::{Alarm, Output};
-use crate::planted::{Bug, planted};
 use crate::shared::{Doing, Shared};
-use crate::wire::Kind;
+use crate::wire::SectionKind;
 use crate::{App, Config};
 use calls::{Boxes, ContextOf, Encoded, GiveBack, Pools};
 use heardof_core::process::{Faults, Process, Rounds};
@@ -259,7 +259,7 @@ impl<P: Process> Instance<P> {
             Some(Awaits::Turn) => now,
             Some(Awaits::Messages) if self.has_none_to_help() => self.reminds_at(),
             Some(Awaits::Messages) => self.clock.next(now),
-            Some(Awaits::Disk) if planted(Bug::SyncExpires) => self.clock.next(now),
+            Some(Awaits::Disk) if injected(Bug::SyncExpires) => self.clock.next(now),
             Some(Awaits::Peers | Awaits::Disk) => u64::MAX,
             None => self.reminds_at(),
         }
@@ -274,12 +274,12 @@ impl<P: Process> Instance<P> {
                     self.remind(turn);
                 } else if self.life.awaits() == Some(Awaits::Messages)
                     && self.clock.asks(&turn.shared.config.timing, turn.now)
-                    && !planted(Bug::NeverAsks)
+                    && !injected(Bug::NeverAsks)
                 {
                     self.pull(turn);
                 }
             }
-            Some(Awaits::Disk) if planted(Bug::SyncExpires) && self.clock.expired(turn.now) => self.start(turn),
+            Some(Awaits::Disk) if injected(Bug::SyncExpires) && self.clock.expired(turn.now) => self.start(turn),
             Some(Awaits::Peers | Awaits::Disk) => {}
             None => self.remind(turn),
         }
@@ -290,13 +290,13 @@ impl<P: Process> Instance<P> {
         P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Miss(turn.shared));
         for k in 0..turn.shared.unheard.len() {
             turn.shared.counters.pulls_out += 1;
-            turn.shared.send(turn.shared.unheard[k], Kind::Pull, self.id, self.round, &[]);
+            turn.shared.send(turn.shared.unheard[k], SectionKind::Pull, self.id, self.round, &[]);
         }
         if self.faulty > 0 {
             // Whoever is missing may have finished, and what it says of the decision takes more than one to be believed.
             for q in turn.shared.others() {
                 if !turn.shared.unheard.contains(&q) {
-                    turn.shared.send(q, Kind::Ask, self.id, self.round, &[]);
+                    turn.shared.send(q, SectionKind::Ask, self.id, self.round, &[]);
                 }
             }
         }

@@ -40,15 +40,15 @@ mod early;
 mod gather;
 mod hosted;
 mod index;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 mod instance;
 pub mod limits;
 mod monitor;
 mod node;
 mod output;
-#[cfg(not(feature = "canaries"))]
-mod planted;
-#[cfg(feature = "canaries")]
-pub mod planted;
 mod send_queues;
 mod shared;
 mod slab;
@@ -71,3 +71,10 @@ pub use together::Together;
 
 /// The number of an instance in its cluster.
 pub type InstanceId = u64;
+
+#[cfg(feature = "canaries")]
+#[deprecated(note = "renamed to `injected_bug`")]
+#[doc(hidden)]
+pub mod planted {
+    pub use crate::injected_bug::{Bug, inject as plant, injected as planted};
+}

@@ -8,7 +8,7 @@
 //!   `coordinator_is_heard`".
 
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Kind, Speaks};
+use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::Rounds;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Value};
@@ -66,8 +66,8 @@ impl<P: Specified> Monitor<P> {
     pub fn new(me: Pid, n: usize, parameters: P::Parameters) -> Monitor<P> {
         let watched = P::specs().into_iter().filter_map(|spec| {
             let is_safety = match spec.kind {
-                Kind::Safety => true,
-                Kind::Liveness { .. } => false,
+                SpecKind::Safety => true,
+                SpecKind::Liveness { .. } => false,
                 _ => return None,
             };
             // Of the states of the others it knows nothing.
@@ -99,7 +99,7 @@ impl<P: Specified> Monitor<P> {
         let (name, mut broken) = (P::Rounds::names()[round % P::Rounds::len()], vec![]);
         for (spec, seen) in &mut self.watched {
             let speaks = match &spec.kind {
-                Kind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|of| *of == name),
+                SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|of| *of == name),
                 _ => true,
             };
             let before = |k: usize| self.before.as_ref().map(|before| &before[k]);

@@ -8,15 +8,15 @@ use crate::archive::Archive;
 use crate::decision::Decision;
 use crate::gather::Gathering;
 use crate::index::Index;
+use crate::injected_bug::{Bug, injected};
 use crate::instance::calls::{self, Pools};
 use crate::instance::{Initial, Instance, Status, Turn};
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::output::{Alarm, Output};
-use crate::planted::{Bug, planted};
 use crate::shared::{Doing, Shared};
 use crate::slab::Slab;
 use crate::wheel::Wheel;
-use crate::wire::{Header, Kind, Opening, Section, WireError};
+use crate::wire::{Header, Opening, Section, SectionKind, WireError};
 use crate::{Config, Counters, ProposeError, StartError};
 use heardof_core::Pid;
 use heardof_core::process::Process;
@@ -207,7 +207,7 @@ impl<P: Process> Node<P> {
             self.gather(now, !sections.is_empty(), app);
         } else if sections.is_empty() {
             // It gathers peers, and this process, which has nothing to say perhaps, is one.
-            self.shared.send(sender, Kind::Here, 0, 0, &[]);
+            self.shared.send(sender, SectionKind::Here, 0, 0, &[]);
         }
         // What is left of a section that speaks of many instances.
         let mut run: Option<(Section<'_>, u16)> = None;
@@ -245,12 +245,12 @@ impl<P: Process> Node<P> {
             self.guarded(now, app, |node, app| {
                 let Some(place) = fired.get(next) else { return false };
                 next += 1;
-                if planted(Bug::TimerReused) && node.instances.get(*place).due(now) > now {
+                if injected(Bug::TimerReused) && node.instances.get(*place).due(now) > now {
                     return true;
                 }
                 // It may be early: the timer of a place is not set back. Then nothing happens, and it is set again.
                 node.event(now, *place, app, |instance, turn| instance.timer(turn));
-                !planted(Bug::OneTimer)
+                !injected(Bug::OneTimer)
             });
             fired.clear();
             self.fired = fired;
@@ -385,7 +385,7 @@ impl<P: Process> Node<P> {
                 self.archive.get(place ^ ARCHIVED).answer(&mut self.shared, from, section);
                 return;
             }
-            None if section.kind == Kind::Here => return,
+            None if section.kind == SectionKind::Here => return,
             None => match self.join(now, instance, app) {
                 Some(place) => place,
                 None => return,

@@ -9,9 +9,9 @@
 //! There are two sets of lanes: one is filled while the other is handed out, so frames may be taken one by one. Consecutive instances
 //! that say the same share a section: acknowledgements of a thousand instances are one.
 
+use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_FRAME, MAX_LANE_BYTES, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM};
-use crate::planted::{Bug, planted};
-use crate::wire::{self, CHECKSUM, HEADER, Kind, SECTION_HEADER};
+use crate::wire::{self, CHECKSUM, HEADER, SECTION_HEADER, SectionKind};
 use heardof_core::Pid;
 
 /// How long the sections of a frame may be together, in bytes.
@@ -25,7 +25,7 @@ pub(crate) struct TooLarge(pub(crate) usize);
 #[derive(Clone, Copy, Debug)]
 struct Open {
     at: usize,
-    kind: Kind,
+    kind: SectionKind,
     round: u64,
     /// The instance that would go on.
     next: u64,
@@ -73,7 +73,7 @@ impl Lane {
     /// Appends a section of one instance, whose payload `write` writes; false if it does not fit. It is written where it stays: what a
     /// panic of `write` leaves behind the end is cut off the next time.
     #[inline]
-    fn put(&mut self, kind: Kind, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
+    fn put(&mut self, kind: SectionKind, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
         let at = self.end;
         if self.bytes.len() != at {
             self.bytes.resize(at, 0);
@@ -90,7 +90,7 @@ impl Lane {
             && at - open.at == SECTION_HEADER + length
             && open.count < u16::MAX
             && self.messages < MAX_MESSAGES_PER_FRAME
-            && (planted(Bug::SectionsMerged) || self.bytes[open.at + SECTION_HEADER..at] == self.bytes[at + SECTION_HEADER..])
+            && (injected(Bug::SectionsMerged) || self.bytes[open.at + SECTION_HEADER..at] == self.bytes[at + SECTION_HEADER..])
         {
             open.next = open.next.wrapping_add(1);
             open.count += 1;
@@ -103,7 +103,7 @@ impl Lane {
     }
 
     /// Writes the header of the section that was written last; false if it does not fit.
-    fn close(&mut self, kind: Kind, instance: u64, round: u64, length: usize) -> bool {
+    fn close(&mut self, kind: SectionKind, instance: u64, round: u64, length: usize) -> bool {
         let (at, end) = (self.end, self.bytes.len());
         if end > MAX_LANE_BYTES {
             return false;
@@ -208,7 +208,7 @@ impl SendQueues {
         if self.n == 1 {
             return Ok(true);
         }
-        self.filling.shared.put(Kind::Message, instance, round, write)
+        self.filling.shared.put(SectionKind::Message, instance, round, write)
     }
 
     /// Whether something is there that waits for something to leave with.
@@ -226,7 +226,7 @@ impl SendQueues {
     pub(crate) fn send(
         &mut self,
         to: Pid,
-        kind: Kind,
+        kind: SectionKind,
         instance: u64,
         round: u64,
         write: impl FnOnce(&mut Vec<u8>),
@@ -341,7 +341,7 @@ mod tests {
         let write = |out: &mut Vec<u8>| out.extend(payload);
         match to {
             0 => queues.broadcast(instance, round, write),
-            to => queues.send(Pid::new(to), Kind::Message, instance, round, write),
+            to => queues.send(Pid::new(to), SectionKind::Message, instance, round, write),
         }
         .expect("short enough")
     }
@@ -370,9 +370,9 @@ mod tests {
         let fit = (0..1000).filter(|k| send(&mut queues, 1, 2 * k, 0, &payload)).count();
         assert_eq!(fit, MAX_LANE_BYTES / (20_000 + SECTION_HEADER));
         assert!(send(&mut queues, 2, 0, 0, &payload));
-        let long = queues.send(Pid::new(2), Kind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
+        let long = queues.send(Pid::new(2), SectionKind::Decision, 1, 0, |out| out.extend([0; MAX_MESSAGE + 1]));
         assert_eq!(long, Err(TooLarge(MAX_MESSAGE + 1)));
-        let panics = || queues.send(Pid::new(2), Kind::Message, 1, 0, |_| panic!("as asked"));
+        let panics = || queues.send(Pid::new(2), SectionKind::Message, 1, 0, |_| panic!("as asked"));
         assert!(std::panic::catch_unwind(std::panic::AssertUnwindSafe(panics)).is_err());
         assert!(send(&mut queues, 2, 1, 0, b"whole"), "what was left half-written is gone");
         let sent = drain(&mut queues, 3);

@@ -5,7 +5,7 @@ use crate::clock::Pace;
 use crate::early::Kept;
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::send_queues::SendQueues;
-use crate::wire::{Header, Kind};
+use crate::wire::{Header, SectionKind};
 use crate::{Config, Counters, Output};
 use heardof_core::context::Coin;
 use heardof_core::{Datum, Pid, Process};
@@ -110,7 +110,7 @@ impl Shared {
     }
 
     /// Queues a section for `to`.
-    pub(crate) fn send(&mut self, to: Pid, kind: Kind, instance: InstanceId, round: u64, payload: &[u8]) {
+    pub(crate) fn send(&mut self, to: Pid, kind: SectionKind, instance: InstanceId, round: u64, payload: &[u8]) {
         let sent = self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
         self.counters.lane_full += u64::from(sent != Ok(true));
     }

@@ -1,6 +1,6 @@
 //! Time that never goes back, out of a clock that may.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 
 /// Turns the readings of a clock into times that never go back: after a jump back, time goes on from where it was. A jump ahead is
 /// time that has passed.
@@ -15,7 +15,7 @@ impl Steady {
     /// The time of a reading.
     pub fn time(&mut self, reading: u64) -> u64 {
         let time = reading.saturating_add(self.ahead);
-        if time < self.last && !planted(Bug::TimeStands) {
+        if time < self.last && !injected(Bug::TimeStands) {
             self.ahead += self.last - time;
             self.jumps += 1;
         }

@@ -19,7 +19,7 @@
 //!
 //! A disk that gives back an older state of the whole log, whole batches missing at its end, cannot be noticed by one process alone.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use crate::wire::{CHECKSUM, crc32};
 use heardof_core::Pid;
 use heardof_core::value::take;
@@ -191,25 +191,25 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
         match batch(rest) {
             Some((number, entries)) if number == found.log.next => {
                 let length = AROUND + entries.len();
-                let unread = planted(Bug::LastBatchUnread) && length == rest.len();
+                let unread = injected(Bug::LastBatchUnread) && length == rest.len();
                 apply(if unread { &[] } else { entries }, &mut found.entries)
                     .ok_or(Refusal::Damaged { at: found.whole, why: "an entry makes no sense" })?;
                 found.whole += length;
                 found.log.next += 1;
             }
             Some(_) => return Err(Refusal::Damaged { at: found.whole, why: "a batch is missing before it" }),
-            None if !planted(Bug::DamageIsTheEnd)
+            None if !injected(Bug::DamageIsTheEnd)
                 && (1..rest.len()).any(|k| rest[k..].starts_with(&BATCH) && batch(&rest[k..]).is_some()) =>
             {
                 return Err(Refusal::Damaged { at: found.whole, why: "a whole batch follows" });
             }
-            None if !planted(Bug::FlipIsTorn) && is_one_flip(rest) => {
+            None if !injected(Bug::FlipIsTorn) && is_one_flip(rest) => {
                 return Err(Refusal::Damaged {
                     at: found.whole,
                     why: "one bit of the last batch has changed, which may have been durable",
                 });
             }
-            None if planted(Bug::TornBatchStays) => found.whole = bytes.len(),
+            None if injected(Bug::TornBatchStays) => found.whole = bytes.len(),
             None => break,
         }
     }
@@ -239,7 +239,7 @@ fn batch(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let length = u32::from_le_bytes(bytes.get(4..8)?.try_into().ok()?) as usize;
     let whole = bytes.get(..length.checked_add(AROUND)?)?;
     let (checked, sum) = whole.split_at(whole.len() - 4);
-    let is_whole = whole.starts_with(&BATCH) && (crc32(checked).to_le_bytes() == sum || planted(Bug::BatchUnchecked));
+    let is_whole = whole.starts_with(&BATCH) && (crc32(checked).to_le_bytes() == sum || injected(Bug::BatchUnchecked));
     is_whole.then(|| (u64::from_le_bytes(whole[8..16].try_into().expect("eight bytes")), &whole[16..16 + length]))
 }
 

@@ -12,7 +12,7 @@
 //!
 //! [`Wheel::next`] is exact while few entries share a bucket; when many do, it is rounded up, to the end of the tick at most.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 
 /// No place.
 const NONE: u32 = u32::MAX;
@@ -69,7 +69,7 @@ impl Wheel {
     /// The entry of `place` fires at `at`, or earlier if it is set already.
     #[inline]
     pub(crate) fn arm(&mut self, place: u32, at: u64) {
-        let has_room = !planted(Bug::TimerShort) || at < 1 << 43;
+        let has_room = !injected(Bug::TimerShort) || at < 1 << 43;
         if has_room && self.entries.get(place as usize).is_none_or(|entry| at < entry.at) {
             self.set(place, at);
         }
@@ -125,7 +125,7 @@ impl Wheel {
             while place != NONE {
                 let Entry { at, after, .. } = self.entries[place as usize];
                 if at <= now {
-                    if now - at < 9 * self.tick || !planted(Bug::TimerLate) {
+                    if now - at < 9 * self.tick || !injected(Bug::TimerLate) {
                         fired.push(place);
                     }
                     self.unlink(place);

@@ -11,8 +11,8 @@
 //! under way, acknowledgements come in runs. The checksum (CRC-32 as in Ethernet, over everything before it) detects damage, not
 //! forgery. Every length is checked before it is used, the counts of a frame have a limit, and [`decode`] never panics.
 
+use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
-use crate::planted::{Bug, planted};
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{MAX_PROCESSES, Pid};
 use std::fmt;
@@ -43,7 +43,7 @@ pub struct Header {
 
 /// What a section is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum SectionKind {
     /// A message of a round. Payload: the encoded message.
     Message,
     /// The sender is blocked in a round and has not heard the receiver there. No payload.
@@ -57,21 +57,21 @@ pub enum Kind {
     Here,
 }
 
-impl Kind {
-    const ALL: [Kind; 5] = [Kind::Message, Kind::Pull, Kind::Ask, Kind::Decision, Kind::Here];
+impl SectionKind {
+    const ALL: [SectionKind; 5] = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision, SectionKind::Here];
 
     fn number(self) -> u8 {
         self as u8
     }
 
     #[inline]
-    fn of(number: u8) -> Option<Kind> {
+    fn of(number: u8) -> Option<SectionKind> {
         match number {
-            0 => Some(Kind::Message),
-            1 => Some(Kind::Pull),
-            2 => Some(Kind::Ask),
-            3 => Some(Kind::Decision),
-            4 => Some(Kind::Here),
+            0 => Some(SectionKind::Message),
+            1 => Some(SectionKind::Pull),
+            2 => Some(SectionKind::Ask),
+            3 => Some(SectionKind::Decision),
+            4 => Some(SectionKind::Here),
             _ => None,
         }
     }
@@ -81,7 +81,7 @@ impl Kind {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Section<'a> {
     /// What it is.
-    pub kind: Kind,
+    pub kind: SectionKind,
     /// The first instance it belongs to.
     pub instance: u64,
     /// To how many consecutive instances it belongs, at least 1.
@@ -177,7 +177,7 @@ impl fmt::Display for WireError {
             WireError::Version { found } => write!(f, "expected version {VERSION}, found {found}"),
             WireError::Checksum { expected, found } => write!(f, "expected checksum {expected:08x}, found {found:08x}"),
             WireError::Sender { found } => write!(f, "expected a sender below {MAX_PROCESSES}, found {found}"),
-            WireError::Kind { found } => write!(f, "expected a kind of section below {}, found {found}", Kind::ALL.len()),
+            WireError::Kind { found } => write!(f, "expected a kind of section below {}, found {found}", SectionKind::ALL.len()),
             WireError::Count { found } => {
                 write!(f, "expected at most {MAX_MESSAGES_PER_FRAME} instances in a frame and 1 or more in a section, found {found}")
             }
@@ -203,7 +203,7 @@ pub fn put_section(out: &mut Vec<u8>, section: &Section<'_>) {
 
 /// Writes the header, for one instance, of the section that begins at `at`.
 #[inline]
-pub(crate) fn set_header(out: &mut [u8], at: usize, kind: Kind, length: u16, instance: u64, round: u64) {
+pub(crate) fn set_header(out: &mut [u8], at: usize, kind: SectionKind, length: u16, instance: u64, round: u64) {
     let header = &mut out[at..at + SECTION_HEADER];
     header[0] = kind.number();
     header[1..3].copy_from_slice(&1u16.to_le_bytes());
@@ -322,7 +322,7 @@ impl Opening {
 /// What follows the header, if the checksum is as `expected`.
 #[inline]
 fn content(cluster: u64, fingerprint: u64, sender: u16, mut rest: &[u8], expected: u32, found: u32) -> Result<Frame<'_>, WireError> {
-    if expected != found && !planted(Bug::FrameUnchecked) {
+    if expected != found && !injected(Bug::FrameUnchecked) {
         return Err(WireError::Checksum { expected, found });
     }
     if usize::from(sender) >= MAX_PROCESSES {
@@ -350,7 +350,7 @@ fn section<'a>(rest: &mut &'a [u8]) -> Result<Section<'a>, WireError> {
     };
     let [kind, c0, c1, l0, l1, numbers @ ..] = *header;
     let [i0, i1, i2, i3, i4, i5, i6, i7, r0, r1, r2, r3, r4, r5, r6, r7] = numbers;
-    let kind = Kind::of(kind).ok_or(WireError::Kind { found: kind })?;
+    let kind = SectionKind::of(kind).ok_or(WireError::Kind { found: kind })?;
     let length = usize::from(u16::from_le_bytes([l0, l1]));
     let Some((payload, after)) = body.split_at_checked(length) else {
         return Err(WireError::Section { missing: length - body.len() });
@@ -366,6 +366,10 @@ pub fn crc32(bytes: &[u8]) -> u32 {
     crc32fast::hash(bytes)
 }
 
+#[deprecated(note = "renamed to `SectionKind`")]
+#[doc(hidden)]
+pub use SectionKind as Kind;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -377,8 +381,8 @@ mod tests {
 
     fn two_sections() -> Vec<u8> {
         let mut sections = vec![];
-        put_section(&mut sections, &Section { kind: Kind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
-        put_section(&mut sections, &Section { kind: Kind::Decision, instance: 8, count: 300, round: u64::MAX, payload: b"" });
+        put_section(&mut sections, &Section { kind: SectionKind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
+        put_section(&mut sections, &Section { kind: SectionKind::Decision, instance: 8, count: 300, round: u64::MAX, payload: b"" });
         sections
     }
 
@@ -389,7 +393,7 @@ mod tests {
         let parts = decode(&bytes).expect("a frame");
         let sections: Vec<Section<'_>> = parts.sections.collect();
         assert_eq!((parts.header, sections.len()), (me(), 2));
-        assert_eq!(sections[0], Section { kind: Kind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
+        assert_eq!(sections[0], Section { kind: SectionKind::Message, instance: 7, count: 1, round: 9, payload: b"hello" });
         assert_eq!((sections[1].round, sections[1].count), (u64::MAX, 300));
         assert!(decode(&frame(&me(), &[])).expect("a hello").sections.is_empty());
         assert!(super::sections(&bytes).eq(decode(&bytes).expect("a frame").sections));
@@ -435,7 +439,7 @@ mod tests {
         let of = |sections: &[(u64, u16)]| {
             let mut out = vec![];
             for (instance, count) in sections {
-                put_section(&mut out, &Section { kind: Kind::Message, instance: *instance, count: *count, round: 0, payload: b"" });
+                put_section(&mut out, &Section { kind: SectionKind::Message, instance: *instance, count: *count, round: 0, payload: b"" });
             }
             decode(&frame(&me(), &out)).map(|f| f.sections.map(|s| s.count).collect::<Vec<_>>())
         };

@@ -2,12 +2,12 @@
 
 use crate::campaign::{Attack, MAX_INSTANCES, Plan, name};
 use crate::mutate;
-use crate::record::{Subject, Value};
+use crate::record::{Target, Value};
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_node::Counters;
 
 /// Attacks, and says what the node counted.
-fn attack<P: Subject>(park: bool) -> Counters {
+fn attack<P: Target>(park: bool) -> Counters {
     let mut attack = Attack::<P>::new(Plan { frames: 30_000, seed: 1, park, only: None });
     attack.part(0, 1);
     let report = attack.report();
@@ -29,7 +29,7 @@ fn dropped(c: &Counters) -> Vec<u64> {
 }
 
 /// Without durable states and with them; the frames get as deep as they are meant to, though some reasons are rare in one attack.
-fn stands_mutated_frames<P: Subject>() {
+fn stands_mutated_frames<P: Target>() {
     let both = [false, true].map(attack::<P>);
     assert!(dropped(&both[0]).iter().zip(dropped(&both[1])).all(|(a, b)| a + b > 0), "every reason to drop something occurs: {both:?}");
 }

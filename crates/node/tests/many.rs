@@ -6,7 +6,7 @@ use heardof::prelude::*;
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
 use heardof_node::limits::*;
-use heardof_node::wire::{self, Header, Kind, Section};
+use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{App, Config, InstanceId, Join, NoApp, Node, Output, ProposeError, Status, Timing};
 use std::collections::BTreeMap;
 
@@ -148,7 +148,7 @@ fn late_acknowledgements_start_nothing_and_are_not_answered() {
         (0..20).for_each(|id| (0..3).for_each(|k| t.propose(k, id)));
         t.turn(&[0, 1, 2]);
         assert!((0..3).all(|k| (t.apps[k].decided.len(), t.nodes[k].live()) == (20, 0)));
-        let ack = Section { kind: Kind::Message, instance: 0, count: 20, round: 2, payload: &[] };
+        let ack = Section { kind: SectionKind::Message, instance: 0, count: 20, round: 2, payload: &[] };
         t.nodes[0].handle_frame(t.now, Pid::new(2), &frame_of(2, &[ack]), &mut t.apps[0]);
         assert_eq!((t.nodes[0].live(), t.nodes[0].counters().started, t.nodes[0].counters().decisions_out), (0, 20, 0));
         assert!(t.nodes[0].poll_transmit(&mut vec![]).is_none());
@@ -171,7 +171,7 @@ fn the_application_says_who_joins() {
     t.turn(&[0, 1, 2]);
     assert_eq!((t.apps[2].decided.get(&6), t.nodes[2].counters().started), (Some(&((6, 0), false)), 1));
     // So many and no more.
-    let run = Section { kind: Kind::Message, instance: 100, count: 10, round: 1, payload: &encoded(&(1u64, 1u64)) };
+    let run = Section { kind: SectionKind::Message, instance: 100, count: 10, round: 1, payload: &encoded(&(1u64, 1u64)) };
     t.nodes[2].handle_frame(t.now, Pid::new(1), &frame_of(1, &[run]), &mut t.apps[2]);
     assert_eq!((t.nodes[2].live(), t.nodes[2].counters().refused_instance), (3, 7));
     let error = t.nodes[2].handle_propose(t.now, 500, leader(), (0, 0), &mut t.apps[2]).expect_err("too many");
@@ -186,7 +186,7 @@ fn floods_and_huge_claims_are_bounded() {
     t.apps[1].joins = true;
     let payload = encoded(&(1u64, 1u64));
     for k in 0..40u64 {
-        let section = |instance, count, round| Section { kind: Kind::Message, instance, count, round, payload: &payload };
+        let section = |instance, count, round| Section { kind: SectionKind::Message, instance, count, round, payload: &payload };
         let flood = [section(k << 40, 16_000, 1), section(k, 1, 1 << 60), section(k << 40 | 1, 1, u64::MAX), section(u64::MAX, 1, 1 << 16)];
         t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &flood), &mut t.apps[1]);
         assert!(t.nodes[1].live() <= 1000);
@@ -196,7 +196,7 @@ fn floods_and_huge_claims_are_bounded() {
     let c = *t.nodes[1].counters();
     assert!(c.refused_instance > 500_000 && c.messages_too_far_ahead > 0 && c.started == 1000, "{c:?}");
     // One section more than a frame may speak of: nothing of it counts.
-    let section = Section { kind: Kind::Message, instance: 0, count: 16_384, round: 0, payload: &payload };
+    let section = Section { kind: SectionKind::Message, instance: 0, count: 16_384, round: 0, payload: &payload };
     t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &[section, Section { count: 1, ..section }]), &mut t.apps[1]);
     assert_eq!((t.nodes[1].counters().frames_malformed, t.nodes[1].counters().refused_instance), (1, c.refused_instance));
 }
@@ -208,7 +208,7 @@ fn a_frame_makes_no_thousand_instances_run_far() {
     (0..2000).for_each(|id| t.propose(1, id));
     let before = t.nodes[1].counters().rounds;
     let payload = encoded(&(1u64, 1u64));
-    let far = Section { kind: Kind::Message, instance: 0, count: 2000, round: 400, payload: &payload };
+    let far = Section { kind: SectionKind::Message, instance: 0, count: 2000, round: 400, payload: &payload };
     t.nodes[1].handle_frame(t.now, Pid::new(2), &frame_of(2, &[far]), &mut t.apps[1]);
     let spent = t.nodes[1].counters().rounds - before;
     assert!(spent <= (2000 * ROUNDS_OF_ITS_OWN + ROUNDS_TO_SHARE) as u64, "{spent}");
@@ -259,7 +259,8 @@ fn a_parked_instance_sends_nothing_until_its_state_is_durable() {
     assert_eq!(parked(&mut t), [(4, 0)]);
     assert!(t.nodes[0].poll_transmit(&mut vec![]).is_none());
     // Estimates of p1 come before it is durable: they wait.
-    let collect = Section { kind: Kind::Message, instance: 4, count: 1, round: 0, payload: &encoded(&((7u64, 7u64), None::<Phase>)) };
+    let collect =
+        Section { kind: SectionKind::Message, instance: 4, count: 1, round: 0, payload: &encoded(&((7u64, 7u64), None::<Phase>)) };
     t.nodes[0].handle_frame(t.now, Pid::new(1), &frame_of(1, &[collect]), &mut t.apps[0]);
     assert_eq!((parked(&mut t), t.nodes[0].round(4)), (vec![], Some(0)));
     assert!(!t.nodes[0].handle_durable(t.now, 4, 1, &mut t.apps[0]), "not that round");
@@ -302,7 +303,7 @@ fn who_comes_late_is_answered() {
 #[test]
 fn the_next_instance_in_a_place_finds_no_messages_of_the_last() {
     let estimate = encoded(&((9u64, 9u64), None::<Phase>));
-    let message = |instance, round, payload| Section { kind: Kind::Message, instance, count: 1, round, payload };
+    let message = |instance, round, payload| Section { kind: SectionKind::Message, instance, count: 1, round, payload };
     let decided = Paxos { x: (1, 0), ts: None, vote: None, ready: false, decision: Some((1, 0)) };
     let told = [&[1], &encoded(&decided)[..]].concat();
     for (park, goes_on) in [(true, false), (false, true)] {
@@ -325,7 +326,7 @@ fn the_next_instance_in_a_place_finds_no_messages_of_the_last() {
         if park {
             durable(&mut t, 1, 4);
         } else {
-            hear(&mut t, 1, Section { kind: Kind::Decision, ..message(1, 4, &told) });
+            hear(&mut t, 1, Section { kind: SectionKind::Decision, ..message(1, 4, &told) });
         }
         assert_eq!((t.nodes[0].live(), t.nodes[0].remembered()), (0, 0));
         t.propose(0, 2);
@@ -389,7 +390,7 @@ fn a_panic_in_one_instance_leaves_the_others_of_the_frame_alone() {
     node.handle_start(0, &mut NoApp);
     (0..6).for_each(|id| node.handle_propose(0, id, (), (), &mut NoApp).expect("new"));
     let (bad, good) = (encoded(&13u64), encoded(&1u64));
-    let of = |instance, count, payload| Section { kind: Kind::Message, instance, count, round: 0, payload };
+    let of = |instance, count, payload| Section { kind: SectionKind::Message, instance, count, round: 0, payload };
     node.handle_frame(0, Pid::new(1), &frame_of(1, &[of(0, 1, &good), of(1, 2, &bad), of(3, 2, &good), of(5, 1, &bad)]), &mut NoApp);
     let alarms: Vec<InstanceId> = std::iter::from_fn(|| node.poll_output()).map(|(id, _)| id).collect();
     assert_eq!((alarms, node.counters().panics, node.counters().stopped), (vec![1, 2, 5], 3, 3));
@@ -410,7 +411,7 @@ fn history_is_kept_where_rounds_may_block_and_nowhere_else() {
     (0..2).for_each(|k| t.propose(k, 1));
     t.turn(&[1]);
     assert_eq!(t.nodes[1].round(1), Some(1));
-    let pull = Section { kind: Kind::Pull, instance: 1, count: 1, round: 0, payload: &[] };
+    let pull = Section { kind: SectionKind::Pull, instance: 1, count: 1, round: 0, payload: &[] };
     t.nodes[1].handle_frame(t.now, Pid::new(0), &frame_of(0, &[pull]), &mut t.apps[1]);
     assert_eq!((t.nodes[1].counters().pulls_too_old, t.nodes[1].counters().pulls_answered), (1, 0));
 }
@@ -506,7 +507,7 @@ fn a_panic_in_a_decision_for_an_archived_instance_stops_no_other() {
     type Algorithm = heardof_algorithms::OneThirdRule<Touchy>;
     let decision = |value| {
         let payload = encoded(&(true, Algorithm { x: Touchy(value), decision: Some(Touchy(value)) }));
-        frame_of(1, &[Section { kind: Kind::Decision, instance: 0, count: 1, round: 1, payload: &payload }])
+        frame_of(1, &[Section { kind: SectionKind::Decision, instance: 0, count: 1, round: 1, payload: &payload }])
     };
     let mut node = Node::<Algorithm>::new(Config::new("trio", 1, Pid::new(0), 3)).expect("a node");
     node.handle_start(0, &mut NoApp);

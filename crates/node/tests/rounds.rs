@@ -6,7 +6,7 @@ use heardof::core::trace::{End, Record};
 use heardof::core::value::{digest_bytes, encoded};
 use heardof::prelude::*;
 use heardof_node::limits::*;
-use heardof_node::wire::{self, Header, Kind, Section};
+use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{Alarm, Config, InstanceId, NoApp, Node, Output, ProposeError, Status, Timing};
 
 const MS: u64 = 1_000_000;
@@ -88,7 +88,7 @@ struct Bench {
     node: Node<Probe>,
     now: u64,
     outputs: Vec<Output>,
-    sent: Vec<(Pid, Kind, u64, Vec<u8>)>,
+    sent: Vec<(Pid, SectionKind, u64, Vec<u8>)>,
 }
 
 fn header(sender: usize) -> Header {
@@ -124,7 +124,7 @@ impl Bench {
         self.node.handle_frame(self.now, Pid::new(from), bytes, &mut NoApp);
         self.drain();
     }
-    fn section(&mut self, from: usize, kind: Kind, round: u64, payload: &[u8]) {
+    fn section(&mut self, from: usize, kind: SectionKind, round: u64, payload: &[u8]) {
         let mut sections = vec![];
         wire::put_section(&mut sections, &Section { kind, instance: ONE, count: 1, round, payload });
         self.frame(from, &wire::frame(&header(from), &sections));
@@ -132,7 +132,7 @@ impl Bench {
     /// The message that belongs into a round.
     fn message(&mut self, from: usize, round: u64) {
         let payload = if round.is_multiple_of(2) { encoded(&"hi".to_string()) } else { encoded(&1u64) };
-        self.section(from, Kind::Message, round, &payload);
+        self.section(from, SectionKind::Message, round, &payload);
     }
     fn at(&mut self, now: u64) {
         self.now = now;
@@ -156,7 +156,7 @@ impl Bench {
         };
         self.outputs.iter().filter_map(heard).collect()
     }
-    fn take_sent(&mut self, kind: Kind) -> Vec<(usize, u64)> {
+    fn take_sent(&mut self, kind: SectionKind) -> Vec<(usize, u64)> {
         self.sent.drain(..).filter(|s| s.1 == kind).map(|(to, _, round, _)| (to.index(), round)).collect()
     }
 }
@@ -242,10 +242,10 @@ fn a_blocked_round_is_left_by_neither_clock_nor_catching_up() {
     let mut b = Bench::new("blocks", 0);
     b.message(1, 0);
     b.message(2, 50);
-    b.take_sent(Kind::Message);
+    b.take_sent(SectionKind::Message);
     for (time, asked) in [(99, 0), (100, 2), (200, 0), (250, 2), (400, 0), (475, 2)] {
         b.at(time * MS);
-        let pulls = b.take_sent(Kind::Pull);
+        let pulls = b.take_sent(SectionKind::Pull);
         assert_eq!(pulls, [(2, 0), (3, 0)][..asked], "asked less and less often, at {time} ms");
     }
     assert_eq!(b.round(), 0);
@@ -262,7 +262,7 @@ fn sync_waits_until_so_many_are_there() {
     b.message(1, 0);
     b.at(500 * MS);
     assert_eq!(b.round(), 0, "two are here");
-    b.section(2, Kind::Pull, 0, &[]);
+    b.section(2, SectionKind::Pull, 0, &[]);
     assert_eq!((b.round(), b.heard()), (1, vec![2]), "asking in a round is being there");
 }
 
@@ -276,8 +276,8 @@ fn messages_are_sent_again_as_long_as_they_are_kept() {
     }
     b.sent.clear();
     for (round, answered) in [(last, 1), (last + 1 - HISTORY_ROUNDS as u64, 1), (last - HISTORY_ROUNDS as u64, 0)] {
-        b.section(2, Kind::Pull, round, &[]);
-        assert_eq!(b.take_sent(Kind::Message).len(), answered, "round {round}");
+        b.section(2, SectionKind::Pull, round, &[]);
+        assert_eq!(b.take_sent(SectionKind::Message).len(), answered, "round {round}");
     }
     assert_eq!((b.node.counters().pulls_answered, b.node.counters().pulls_too_old), (2, 1));
 }
@@ -292,23 +292,23 @@ fn a_decided_process_finishes_the_phase_retires_and_answers_stragglers() {
     assert_eq!(b.outputs.last(), Some(&Output::Retired { round: 2 }));
     b.sent.clear();
     b.message(1, 1);
-    assert_eq!(b.take_sent(Kind::Decision), [], "late in the last phase: no straggler");
+    assert_eq!(b.take_sent(SectionKind::Decision), [], "late in the last phase: no straggler");
     b.message(1, 2);
-    b.section(2, Kind::Ask, 0, &[]);
-    b.section(3, Kind::Pull, 1, &[]);
-    assert_eq!(b.take_sent(Kind::Decision), [(1, 2), (2, 2), (3, 2)]);
+    b.section(2, SectionKind::Ask, 0, &[]);
+    b.section(3, SectionKind::Pull, 1, &[]);
+    assert_eq!(b.take_sent(SectionKind::Decision), [(1, 2), (2, 2), (3, 2)]);
     b.at(200 * MS);
-    assert_eq!(b.take_sent(Kind::Decision), [(1, 2), (2, 2), (3, 2)], "and reminds who is not known to have finished");
+    assert_eq!(b.take_sent(SectionKind::Decision), [(1, 2), (2, 2), (3, 2)], "and reminds who is not known to have finished");
     let state = encoded(b.state());
     let told = |knows: u8| [&[knows][..], &state].concat();
-    b.section(1, Kind::Decision, 2, &told(1));
-    b.section(2, Kind::Decision, 2, &told(0));
-    assert_eq!(b.take_sent(Kind::Decision), [(2, 2)], "who does not know yet is told at once");
+    b.section(1, SectionKind::Decision, 2, &told(1));
+    b.section(2, SectionKind::Decision, 2, &told(0));
+    assert_eq!(b.take_sent(SectionKind::Decision), [(2, 2)], "who does not know yet is told at once");
     assert_eq!(b.node.unfinished(ONE), [Pid::new(3)]);
-    b.section(3, Kind::Decision, 2, &told(1));
+    b.section(3, SectionKind::Decision, 2, &told(1));
     assert!(b.node.all_finished(ONE));
     b.at(10_000 * MS);
-    assert_eq!((b.take_sent(Kind::Decision).len(), b.node.poll_timer()), (0, None));
+    assert_eq!((b.take_sent(SectionKind::Decision).len(), b.node.poll_timer()), (0, None));
 }
 
 /// Where f processes may lie, a decision counts that f + 1 tell.
@@ -318,7 +318,7 @@ fn a_liar_decides_for_nobody() {
     let mut b = Bench::new("", 1);
     for (from, done) in [(1, 7), (1, 7), (2, 8), (1, 8)] {
         assert_eq!(b.status(), Status::Running, "p{from} tells {done}");
-        b.section(from, Kind::Decision, 2, &told(done));
+        b.section(from, SectionKind::Decision, 2, &told(done));
     }
     assert_eq!(b.status(), Status::Retired, "two tell 8");
     let forwarded = |output: &Output| matches!(output, Output::Forwarded { outputs, .. } if outputs[0].1 == Datum::some(8_u64.to_datum()));
@@ -330,24 +330,24 @@ fn a_straggler_asks_and_reports_what_it_is_told_without_touching_its_state() {
     let mut b = Bench::new("silent", 0);
     b.at(100 * MS);
     b.at(200 * MS);
-    assert_eq!(b.take_sent(Kind::Ask), [(1, 2), (2, 2), (3, 2)], "it has nothing to send in round 2, so it asks");
+    assert_eq!(b.take_sent(SectionKind::Ask), [(1, 2), (2, 2), (3, 2)], "it has nothing to send in round 2, so it asks");
     let decided = Probe { mode: "x".into(), heard: 3, sum: 9, done: Some(5) };
     let before = b.state().clone();
-    b.section(2, Kind::Decision, 4, &[&[0], &encoded(&before)[..]].concat());
+    b.section(2, SectionKind::Decision, 4, &[&[0], &encoded(&before)[..]].concat());
     assert_eq!(b.status(), Status::Running, "a finished process without a decision is no help");
     for wrong in [vec![], vec![0], [&[0], &encoded(&decided)[1..]].concat()] {
-        b.section(2, Kind::Decision, 4, &wrong);
+        b.section(2, SectionKind::Decision, 4, &wrong);
     }
     assert_eq!(b.node.counters().decisions_malformed, 3);
-    b.section(3, Kind::Decision, 4, &[&[0], &encoded(&decided)[..]].concat());
+    b.section(3, SectionKind::Decision, 4, &[&[0], &encoded(&decided)[..]].concat());
     let value = Datum::some(Datum::Nat(5));
     assert!(b.outputs.contains(&Output::Forwarded { round: 2, from: Pid::new(3), outputs: vec![("done", value)] }));
     let record = Record::Forwarded { round: 2, field: "done".into(), value: "Some(5)".into() };
     assert!(b.outputs.contains(&Output::Record(record)));
     assert_eq!((b.status(), b.state()), (Status::Retired, &before));
     b.sent.clear();
-    b.section(1, Kind::Ask, 2, &[]);
-    let payload = &b.sent.iter().find(|s| s.1 == Kind::Decision).expect("it passes on").3;
+    b.section(1, SectionKind::Ask, 2, &[]);
+    let payload = &b.sent.iter().find(|s| s.1 == SectionKind::Decision).expect("it passes on").3;
     assert_eq!(payload[1..], encoded(&decided)[..]);
 }
 
@@ -417,9 +417,9 @@ fn foreign_frames_are_counted_by_name_and_dropped() {
     other_version[4] = wire::VERSION + 1;
     b.frame(1, &other_version);
     let mut sections = vec![];
-    wire::put_section(&mut sections, &Section { kind: Kind::Message, instance: 3, count: 1, round: 0, payload: &[] });
+    wire::put_section(&mut sections, &Section { kind: SectionKind::Message, instance: 3, count: 1, round: 0, payload: &[] });
     b.frame(1, &wire::frame(&header(1), &sections));
-    b.section(1, Kind::Message, 0, &[1, 2, 3]);
+    b.section(1, SectionKind::Message, 0, &[1, 2, 3]);
     let c = b.node.counters();
     assert_eq!((c.frames_malformed, c.wrong_cluster, c.wrong_fingerprint, c.wrong_version), (1, 1, 1, 1));
     assert_eq!((c.unknown_sender, c.unknown_instance, c.messages_malformed), (3, 1, 1));
@@ -458,7 +458,7 @@ fn frames_of_any_content_leave_the_node_running() {
         let mut b = Bench::new(["", "blocks", "syncs", "silent"][seed as usize % 4], 0);
         for _ in 0..2000 {
             b.now += random(3 * MS);
-            let kind = [Kind::Message, Kind::Pull, Kind::Ask, Kind::Decision][random(4) as usize];
+            let kind = [SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision][random(4) as usize];
             let near = (b.round() + random(6)).saturating_sub(3);
             let round = if random(50) == 0 { random(1 << 31) << random(33) } else { near };
             let payload: Vec<u8> = (0..random(40)).map(|_| random(4) as u8).collect();

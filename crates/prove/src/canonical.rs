@@ -15,7 +15,7 @@
 //! another text: that is no error, only an opportunity that is missed.
 
 use crate::condition::Condition;
-use crate::term::{Fun, Node, Term, Terms, Var};
+use crate::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -75,27 +75,27 @@ impl Printer<'_> {
         }
         let terms = self.terms;
         let text = match terms.node(t) {
-            Node::Bool(value) => format!("bool {value}"),
-            Node::Int(value) => format!("int {value}"),
-            Node::Var(v) => format!("var {} {}", self.variable(*v), terms.variable_sort(*v)),
-            Node::App(fun, parts) => {
+            TermNode::Bool(value) => format!("bool {value}"),
+            TermNode::Int(value) => format!("int {value}"),
+            TermNode::Var(v) => format!("var {} {}", self.variable(*v), terms.variable_sort(*v)),
+            TermNode::App(fun, parts) => {
                 let word = format!("app {}", self.symbol(*fun));
                 self.list(&word, parts)
             }
-            Node::Not(a) => self.list("not", &[*a]),
-            Node::And(parts) => self.list("and", parts),
-            Node::Or(parts) => self.list("or", parts),
-            Node::Ite(c, a, b) => self.list("ite", &[*c, *a, *b]),
-            Node::Eq(a, b) => self.list("eq", &[*a, *b]),
-            Node::Le(a, b) => self.list("le", &[*a, *b]),
-            Node::Lt(a, b) => self.list("lt", &[*a, *b]),
-            Node::Add(parts) => self.list("add", parts),
-            Node::Mul(k, a) => self.list(&format!("mul {k}"), &[*a]),
-            Node::Forall(variables, body) => self.binder("forall", variables, *body),
-            Node::Exists(variables, body) => self.binder("exists", variables, *body),
-            Node::Member(e, set) => self.list("member", &[*e, *set]),
-            Node::Card(set) => self.list("card", &[*set]),
-            Node::Comprehension(v, body) => self.binder("comprehension", &[*v], *body),
+            TermNode::Not(a) => self.list("not", &[*a]),
+            TermNode::And(parts) => self.list("and", parts),
+            TermNode::Or(parts) => self.list("or", parts),
+            TermNode::Ite(c, a, b) => self.list("ite", &[*c, *a, *b]),
+            TermNode::Eq(a, b) => self.list("eq", &[*a, *b]),
+            TermNode::Le(a, b) => self.list("le", &[*a, *b]),
+            TermNode::Lt(a, b) => self.list("lt", &[*a, *b]),
+            TermNode::Add(parts) => self.list("add", parts),
+            TermNode::Mul(k, a) => self.list(&format!("mul {k}"), &[*a]),
+            TermNode::Forall(variables, body) => self.binder("forall", variables, *body),
+            TermNode::Exists(variables, body) => self.binder("exists", variables, *body),
+            TermNode::Member(e, set) => self.list("member", &[*e, *set]),
+            TermNode::Card(set) => self.list("card", &[*set]),
+            TermNode::Comprehension(v, body) => self.binder("comprehension", &[*v], *body),
         };
         self.write(format_args!("{text}"));
         let line = self.lines.len();
@@ -107,7 +107,7 @@ impl Printer<'_> {
 #[cfg(test)]
 mod tests {
     use super::text;
-    use crate::condition::{Condition, Kind};
+    use crate::condition::{Condition, ConditionKind};
     use crate::term::{Role, Sort, Terms};
 
     /// `∀i. x(i) = v`, and something else before it.
@@ -126,7 +126,10 @@ mod tests {
         let (x, v) = (terms.app(x, &[i]), terms.constant(v));
         let same = terms.eq(x, v);
         let goal = terms.forall(&[variable], same);
-        text(&terms, &Condition { name: "c".into(), kind: Kind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] })
+        text(
+            &terms,
+            &Condition { name: "c".into(), kind: ConditionKind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] },
+        )
     }
 
     #[test]

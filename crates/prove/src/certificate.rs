@@ -24,7 +24,7 @@
 use crate::clause::Clauses;
 use crate::condition::Condition;
 use crate::ground::{Fact, Lemma, Why};
-use crate::term::{Fun, Node, Role, Symbol, Term, Terms, Var};
+use crate::term::{Fun, Role, Symbol, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -153,28 +153,28 @@ impl Writer<'_> {
 
     fn text(&self, term: Term) -> String {
         let head = match self.terms.node(term) {
-            Node::Bool(value) => return value.to_string(),
-            Node::Int(value) => return value.to_string(),
-            Node::Var(v) => return format!("v{}", v.0),
-            Node::App(fun, list) if list.is_empty() => return self.names[fun].clone(),
-            Node::App(fun, _) => self.names[fun].clone(),
-            Node::Not(_) => "not".into(),
-            Node::And(_) => "and".into(),
-            Node::Or(_) => "or".into(),
-            Node::Ite(..) => "ite".into(),
-            Node::Eq(..) => "=".into(),
-            Node::Le(..) => "<=".into(),
-            Node::Lt(..) => "<".into(),
-            Node::Add(_) => "+".into(),
-            Node::Mul(k, _) => format!("* {k}"),
-            Node::Member(..) => "in".into(),
-            Node::Card(_) => "card".into(),
-            Node::Forall(vars, _) | Node::Exists(vars, _) => {
-                let head = if matches!(self.terms.node(term), Node::Forall(..)) { "forall" } else { "exists" };
+            TermNode::Bool(value) => return value.to_string(),
+            TermNode::Int(value) => return value.to_string(),
+            TermNode::Var(v) => return format!("v{}", v.0),
+            TermNode::App(fun, list) if list.is_empty() => return self.names[fun].clone(),
+            TermNode::App(fun, _) => self.names[fun].clone(),
+            TermNode::Not(_) => "not".into(),
+            TermNode::And(_) => "and".into(),
+            TermNode::Or(_) => "or".into(),
+            TermNode::Ite(..) => "ite".into(),
+            TermNode::Eq(..) => "=".into(),
+            TermNode::Le(..) => "<=".into(),
+            TermNode::Lt(..) => "<".into(),
+            TermNode::Add(_) => "+".into(),
+            TermNode::Mul(k, _) => format!("* {k}"),
+            TermNode::Member(..) => "in".into(),
+            TermNode::Card(_) => "card".into(),
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
+                let head = if matches!(self.terms.node(term), TermNode::Forall(..)) { "forall" } else { "exists" };
                 let binders: Vec<String> = vars.iter().map(|&v| self.binder(v)).collect();
                 format!("{head} ({})", binders.join(" "))
             }
-            Node::Comprehension(v, _) => format!("set (v{} {})", v.0, self.terms.variable_sort(*v)),
+            TermNode::Comprehension(v, _) => format!("set (v{} {})", v.0, self.terms.variable_sort(*v)),
         };
         format!("({head} {})", self.list(&self.terms.children(term)))
     }

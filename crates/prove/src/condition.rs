@@ -9,7 +9,7 @@ use crate::ways::Ways;
 
 /// What a condition establishes; the order is that of the report.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Kind {
+pub enum ConditionKind {
     /// Initial states satisfy the invariant.
     Initial,
     /// A round keeps the invariant.
@@ -48,7 +48,7 @@ pub struct Condition {
     /// Unique in its problem and stable: `inductive/Collect/anchored`.
     pub name: String,
     /// What it establishes.
-    pub kind: Kind,
+    pub kind: ConditionKind,
     /// What is assumed.
     pub hypotheses: Vec<Hypothesis>,
     /// What follows.
@@ -73,3 +73,7 @@ pub struct Problem {
     /// What has proved conditions before: it is tried first.
     pub ways: Ways,
 }
+
+#[deprecated(note = "renamed to `ConditionKind`")]
+#[doc(hidden)]
+pub use ConditionKind as Kind;

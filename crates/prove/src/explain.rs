@@ -14,7 +14,7 @@ use crate::condition::Hypothesis;
 use crate::ground::{Lemma, Why, needed_parts};
 use crate::prove::{Method, Proof, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Wording};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Wording};
 use order::Part;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -138,11 +138,11 @@ impl Words<'_> {
     /// A disjunction with negative parts reads as an implication.
     fn formula(&mut self, formula: Term) -> String {
         let formula = self.named(formula);
-        let Node::Or(parts) = self.terms.node(formula).clone() else { return self.show(formula) };
+        let TermNode::Or(parts) = self.terms.node(formula).clone() else { return self.show(formula) };
         let (mut premises, mut conclusions) = (Vec::new(), Vec::new());
         for part in parts {
             match *self.terms.node(part) {
-                Node::Not(premise) => premises.push(premise),
+                TermNode::Not(premise) => premises.push(premise),
                 _ => conclusions.push(part),
             }
         }
@@ -162,7 +162,7 @@ impl Words<'_> {
         let children: Vec<Term> = self.terms.children(term).into_iter().map(|c| self.named(c)).collect();
         let plain = self.terms.rebuild(&node, &children);
         let shown = match node {
-            Node::App(fun, _) => self.introduced(fun, &children).unwrap_or(plain),
+            TermNode::App(fun, _) => self.introduced(fun, &children).unwrap_or(plain),
             _ => plain,
         };
         self.shown.insert(term, shown);

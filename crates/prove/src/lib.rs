@@ -15,16 +15,16 @@ pub mod canonical;
 pub mod certificate;
 pub mod condition;
 pub mod explain;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 pub mod lower;
 pub mod minimal;
 #[cfg(test)]
 #[path = "../tests/support/not_tested.rs"]
 mod not_tested;
 pub mod origin;
-#[cfg(not(feature = "canaries"))]
-mod planted;
-#[cfg(feature = "canaries")]
-pub mod planted;
 mod portfolio;
 pub mod prove;
 pub mod refutation;

@@ -31,6 +31,12 @@ pub enum Origin<'a> {
     Order(&'a str),
     /// The definition of an operation.
     Axiom(&'a str),
+    /// A constraint on the first states.
+    Initial(&'a str),
+    /// How the kernel of the system changes in a round.
+    Kernel,
+    /// The bound on faults.
+    Faults,
     /// What `init` returns.
     InitialStates,
     /// Anything else, with its whole label.
@@ -52,9 +58,11 @@ impl<'a> Origin<'a> {
             Origin::Sort,
             Origin::Order,
             Origin::Axiom,
+            Origin::Initial,
         ];
-        let named = named.into_iter().find_map(|origin| label.strip_prefix(origin("").words().0).map(origin));
-        named.unwrap_or(if label == Origin::InitialStates.words().0 { Origin::InitialStates } else { Origin::Other(label) })
+        let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults].into_iter().find(|origin| origin.words().0 == label);
+        let named = || named.into_iter().find_map(|origin| label.strip_prefix(origin("").words().0).map(origin));
+        whole.or_else(named).unwrap_or(Origin::Other(label))
     }
 
     fn words(self) -> (&'static str, &'a str) {
@@ -72,6 +80,9 @@ impl<'a> Origin<'a> {
             Origin::Order(name) => ("order ", name),
             Origin::Axiom(name) => ("axiom ", name),
             Origin::InitialStates => ("initial states", ""),
+            Origin::Initial(name) => ("initial ", name),
+            Origin::Kernel => ("round kernel", ""),
+            Origin::Faults => ("faults", ""),
             Origin::Other(label) => ("", label),
         }
     }
@@ -100,9 +111,15 @@ mod tests {
 
     #[test]
     fn a_label_is_read_as_it_was_written() {
-        for origin in
-            [Origin::Invariant("round"), Origin::Sort("a b"), Origin::Unblocked("Vote"), Origin::InitialStates, Origin::Other("faults")]
-        {
+        for origin in [
+            Origin::Invariant("round"),
+            Origin::Sort("a b"),
+            Origin::Unblocked("Vote"),
+            Origin::InitialStates,
+            Origin::Initial("equal"),
+            Origin::Kernel,
+            Origin::Other("assertion 1"),
+        ] {
             assert_eq!(Origin::of(&origin.to_string()), origin);
         }
     }

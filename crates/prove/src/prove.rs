@@ -10,7 +10,7 @@ mod steps;
 use crate::certificate;
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
-use crate::condition::{Condition, Hypothesis, Kind, Problem};
+use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
 use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Fact, Figures, Options, Outcome};
@@ -80,7 +80,7 @@ pub struct Proof {
     /// The condition's name.
     pub name: String,
     /// Its kind.
-    pub kind: Kind,
+    pub kind: ConditionKind,
     /// The verdict.
     pub verdict: Verdict,
     /// What led to it, if it was remembered, or something else was tried before.

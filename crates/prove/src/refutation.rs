@@ -156,7 +156,7 @@ impl Uses {
             found.map(|field| field.name.to_string()).collect()
         };
         // A goal before the round is about what the invariants say; one after it, about what the round reads.
-        let rounds = condition.hypotheses.iter().filter(|h| matches!(h.origin(), Origin::Round(_))).map(|h| h.formula);
+        let rounds = condition.hypotheses.iter().filter(|h| matches!(h.origin(), Origin::Round(_) | Origin::Kernel)).map(|h| h.formula);
         Uses {
             used: fields(&rounds.chain([condition.goal]).collect::<Vec<_>>()),
             aimed: fields(&[condition.goal]),

@@ -8,7 +8,7 @@ pub use crate::portfolio::Slice;
 
 use crate::condition::{Condition, Hypothesis};
 use crate::origin::Origin;
-use crate::term::{Fun, Node, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::BTreeSet;
 
 impl Slice {
@@ -48,12 +48,14 @@ fn given(terms: &Terms, formula: Term) -> BTreeSet<Fun> {
 /// Whether the formula, true or false as `positive` says, claims that something exists.
 fn claims(terms: &Terms, formula: Term, positive: bool) -> bool {
     match *terms.node(formula) {
-        Node::Exists(_, body) => positive || claims(terms, body, positive),
-        Node::Forall(_, body) => !positive || claims(terms, body, positive),
-        Node::Not(inner) => claims(terms, inner, !positive),
-        Node::And(ref list) | Node::Or(ref list) => list.iter().any(|&part| claims(terms, part, positive)),
-        Node::Ite(c, a, b) => claims(terms, c, true) || claims(terms, c, false) || claims(terms, a, positive) || claims(terms, b, positive),
-        Node::Eq(a, b) if terms.sort(a) == Sort::Bool => [a, b].iter().any(|&s| claims(terms, s, true) || claims(terms, s, false)),
+        TermNode::Exists(_, body) => positive || claims(terms, body, positive),
+        TermNode::Forall(_, body) => !positive || claims(terms, body, positive),
+        TermNode::Not(inner) => claims(terms, inner, !positive),
+        TermNode::And(ref list) | TermNode::Or(ref list) => list.iter().any(|&part| claims(terms, part, positive)),
+        TermNode::Ite(c, a, b) => {
+            claims(terms, c, true) || claims(terms, c, false) || claims(terms, a, positive) || claims(terms, b, positive)
+        }
+        TermNode::Eq(a, b) if terms.sort(a) == Sort::Bool => [a, b].iter().any(|&s| claims(terms, s, true) || claims(terms, s, false)),
         _ => false,
     }
 }
@@ -61,7 +63,7 @@ fn claims(terms: &Terms, formula: Term, positive: bool) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::condition::Kind;
+    use crate::condition::ConditionKind;
 
     #[test]
     fn invariants_are_left_out_by_what_they_speak_of_and_by_what_they_claim() {
@@ -86,7 +88,7 @@ mod tests {
         ];
         let refuted = hypothesis("negated goal", terms.not(all));
         let name = "inductive/R/all.1".into();
-        let mut condition = Condition { name, kind: Kind::Inductive, hypotheses, goal: all, steps: vec![], missing: vec![] };
+        let mut condition = Condition { name, kind: ConditionKind::Inductive, hypotheses, goal: all, steps: vec![], missing: vec![] };
         let left = |condition: &Condition, slice: Slice| slice.of(&terms, condition, &refuted).len();
         assert_eq!([Slice::Lemmas, Slice::Universal, Slice::Spoken, Slice::All].map(|s| left(&condition, s)), [3, 4, 5, 6]);
         // What the goal is about stays.

@@ -90,7 +90,7 @@ fn ask(problem: &Problem, set: &BTreeSet<Term>, settings: &Settings, solver: &mu
     let mut terms = problem.terms.clone();
     let goal = terms.bool(false);
     let hypotheses = formulas.into_iter().map(|formula| Hypothesis { label: "hypothesis".into(), formula }).collect();
-    let kind = crate::condition::Kind::Defined;
+    let kind = crate::condition::ConditionKind::Defined;
     let condition = Condition { name: "vacuity".into(), kind, hypotheses, goal, steps: vec![], missing: vec![] };
     let question = Problem { terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Ways::new() };
     let limited = Settings { timeout: LIMIT.min(settings.timeout), threads: 1, ..settings.clone() };

@@ -9,7 +9,7 @@ use heardof_core::Set;
 use heardof_core::describe::describe;
 use heardof_core::ir::Algorithm;
 use heardof_prove::lower::lower;
-use heardof_prove::term::{Node, Term, Terms};
+use heardof_prove::term::{Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
@@ -42,7 +42,7 @@ fn variables(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeM
     if !seen.insert(t) {
         return;
     }
-    if let Node::Var(v) = terms.node(t) {
+    if let TermNode::Var(v) = terms.node(t) {
         out.insert(terms.show(t), terms.variable_name(*v).to_string());
     }
     terms.children(t).into_iter().for_each(|c| variables(terms, c, seen, out));

@@ -3,7 +3,7 @@
 #[path = "../../logic/src/solver/impostor.rs"]
 mod impostor;
 
-use heardof_prove::condition::{Condition, Kind, Problem};
+use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::Choice;
 use impostor::{LISTEN, forget, impostor};
@@ -15,7 +15,7 @@ fn a_solver_that_does_not_stop_costs_a_condition_and_not_the_run() {
     let mut terms = heardof_prove::term::Terms::new();
     let (n, one) = (terms.n(), terms.int(1));
     let goal = terms.lt(one, n);
-    let condition = Condition { name: "c".into(), kind: Kind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] };
+    let condition = Condition { name: "c".into(), kind: ConditionKind::Property, hypotheses: vec![], goal, steps: vec![], missing: vec![] };
     let problem = Problem { terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Default::default() };
     for (name, then) in [("endless", LISTEN), ("cancels", &cancels)] {
         let choice = impostor(name, "Z3 version 4.13.0", then);

@@ -3,7 +3,7 @@
 use crate::not_tested::not_tested;
 use heardof_algorithms::published::OtrVacuous;
 use heardof_core::describe::describe;
-use heardof_prove::condition::{Condition, Hypothesis, Kind, Problem};
+use heardof_prove::condition::{Condition, ConditionKind, Hypothesis, Problem};
 use heardof_prove::lower::lower;
 use heardof_prove::prove::Settings;
 use heardof_prove::smtlib::read;
@@ -22,7 +22,8 @@ fn problem(text: &str) -> Problem {
     let (mut terms, assertions) = (script.terms, script.assertions);
     let hypotheses = assertions.iter().map(|a| Hypothesis { label: "invariant".into(), formula: a.formula }).collect();
     let goal = terms.bool(false);
-    let condition = Condition { name: "inductive/R/i".into(), kind: Kind::Inductive, hypotheses, goal, steps: vec![], missing: vec![] };
+    let condition =
+        Condition { name: "inductive/R/i".into(), kind: ConditionKind::Inductive, hypotheses, goal, steps: vec![], missing: vec![] };
     Problem { terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Default::default() }
 }
 

@@ -5,7 +5,7 @@ use crate::not_tested::not_tested;
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
 use heardof_core::ir::text::parse_functions;
-use heardof_core::ir::{Algorithm, Kind, Speaks, SpecText};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText};
 use heardof_core::machine::Moment;
 use heardof_core::{Datum, Described, Interpreted, Machine, Mailbox, Native, Phase, Pid};
 use heardof_prove::lower::lower;
@@ -175,7 +175,7 @@ fn numbers_that_are_too_large_have_no_formula() {
     ] {
         let mut algorithm = describe::<OneThirdRule<u64>>().expect("a description");
         let function = parse_functions(&format!("(fn large (s) {text})")).expect(text).remove(0);
-        let (kind, speaks, doc) = (Kind::Property, Speaks::State, String::new());
+        let (kind, speaks, doc) = (SpecKind::Property, Speaks::State, String::new());
         algorithm.specs.push(SpecText { name: "large".into(), kind, speaks, problem: None, doc, function });
         let uncovered = lower(&algorithm).uncovered;
         match expected {

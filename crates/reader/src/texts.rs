@@ -16,7 +16,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
-use heardof_syntax::parse::marks::Kind;
+use heardof_syntax::parse::marks::MarkKind;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
@@ -190,19 +190,19 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 }
 
 /// The mark as the core's kind.
-fn kind(kind: &Kind) -> ir::Kind {
+fn kind(kind: &MarkKind) -> ir::SpecKind {
     let names = |paths: &[Path]| paths.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string()).collect::<Vec<_>>();
     match kind {
-        Kind::Initial => ir::Kind::Initial,
-        Kind::Resilience => ir::Kind::Resilience,
-        Kind::Safety => ir::Kind::Safety,
-        Kind::Property => ir::Kind::Property,
-        Kind::Lemma(rounds) => ir::Kind::Lemma { rounds: names(rounds) },
-        Kind::Termination => ir::Kind::Termination,
-        Kind::Invariant => ir::Kind::Invariant(Boundary::Phase),
-        Kind::Always => ir::Kind::Invariant(Boundary::Always),
-        Kind::Before(rounds) => ir::Kind::Invariant(Boundary::Before(names(rounds))),
-        Kind::Liveness(rounds, stage) => ir::Kind::Liveness { rounds: names(rounds), stage: *stage },
-        Kind::Progress(stage, before) => ir::Kind::Progress { stage: *stage, before: names(before) },
+        MarkKind::Initial => ir::SpecKind::Initial,
+        MarkKind::Resilience => ir::SpecKind::Resilience,
+        MarkKind::Safety => ir::SpecKind::Safety,
+        MarkKind::Property => ir::SpecKind::Property,
+        MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
+        MarkKind::Termination => ir::SpecKind::Termination,
+        MarkKind::Invariant => ir::SpecKind::Invariant(Boundary::Phase),
+        MarkKind::Always => ir::SpecKind::Invariant(Boundary::Always),
+        MarkKind::Before(rounds) => ir::SpecKind::Invariant(Boundary::Before(names(rounds))),
+        MarkKind::Liveness(rounds, stage) => ir::SpecKind::Liveness { rounds: names(rounds), stage: *stage },
+        MarkKind::Progress(stage, before) => ir::SpecKind::Progress { stage: *stage, before: names(before) },
     }
 }

@@ -1,10 +1,10 @@
 //! Many runs.
 
 use crate::chance::Chance;
-use crate::faults::{Fired, Kind};
+use crate::faults::{FaultKind, Fired};
+use crate::injected_bug::{Bug, injected};
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::planted::{Bug, planted};
 use crate::run::{Outcome, Task, run};
 use crate::task::is_true;
 use crate::told::first;
@@ -37,8 +37,8 @@ impl<P: Specified> Choices<P> {
     /// All inputs and admissible parameters, where a word has so many values. Sizes and parameters are left out for which no inputs
     /// are found that satisfy `#[initial]`.
     pub fn all(sizes: &[usize], values: usize) -> Choices<P> {
-        let of = |wanted: ir::Kind| Spec::<P>::of(&|kind| *kind == wanted);
-        let (resilience, initial) = (of(ir::Kind::Resilience), of(ir::Kind::Initial));
+        let of = |wanted: ir::SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
+        let (resilience, initial) = (of(ir::SpecKind::Resilience), of(ir::SpecKind::Initial));
         let mut of_size = Map::new();
         for n in sizes.iter().copied() {
             let bounds = Bounds { n, values, phases: 1, nat: n };
@@ -59,7 +59,7 @@ impl<P: Specified> Choices<P> {
         P: Described,
     {
         // A text that cannot be read is refused by whoever registers it.
-        let passes_on = describe::<P>().map_or(true, |algorithm| passes_on(&algorithm)) || planted(Bug::AlwaysPassedOn);
+        let passes_on = describe::<P>().map_or(true, |algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
     }
 
@@ -159,39 +159,39 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
     outside.sort_unstable();
     outside.dedup();
     let mut failures = vec![];
-    for (slot, Findings { mismatch, broken, outside, bound, .. }) in outcome.findings.iter().enumerate() {
+    for (instance, Findings { mismatch, broken, outside, bound, .. }) in outcome.findings.iter().enumerate() {
         if let Some(mismatch) = mismatch {
-            failures.push(Failure { what: What::Replay, says: format!("instance {slot}: {mismatch}") });
+            failures.push(Failure { what: What::Replay, says: format!("instance {instance}: {mismatch}") });
         }
         if let Some(Bound::Missed(p)) = bound {
-            let says = format!("instance {slot}: {p} has not decided after as many good phases as the proof asks for");
+            let says = format!("instance {instance}: {p} has not decided after as many good phases as the proof asks for");
             failures.push(Failure { what: What::Undecided, says });
         }
         for (name, round) in broken.iter().filter(|_| outside.is_empty()) {
-            let says = format!("instance {slot}: `{name}` does not hold after {round} rounds");
+            let says = format!("instance {instance}: `{name}` does not hold after {round} rounds");
             failures.push(Failure { what: What::Property, says });
         }
     }
-    for (slot, name) in outcome.told.iter().filter(|(slot, _)| outcome.findings[*slot as usize].outside.is_empty()) {
-        let says = format!("instance {slot}: `{name}` does not hold of what applications are told");
+    for (instance, name) in outcome.told.iter().filter(|(instance, _)| outcome.findings[*instance as usize].outside.is_empty()) {
+        let says = format!("instance {instance}: `{name}` does not hold of what applications are told");
         failures.push(Failure { what: What::Property, says });
     }
-    for (p, slot, alarm) in &outcome.alarms {
-        failures.push(Failure { what: What::Alarm, says: format!("instance {slot}, {p}: {alarm}") });
+    for (p, instance, alarm) in &outcome.alarms {
+        failures.push(Failure { what: What::Alarm, says: format!("instance {instance}, {p}: {alarm}") });
     }
     for (p, what) in &outcome.recoveries {
         failures.push(Failure { what: What::Recovery, says: format!("{p}: {what}") });
     }
     let mut excused = None;
     if !outcome.undecided.is_empty() {
-        let blocked = |slot: u64| outcome.findings[slot as usize].blocked;
-        let open: Vec<_> = outcome.undecided.iter().filter(|(_, slot)| !blocked(*slot)).collect();
+        let blocked = |instance: u64| outcome.findings[instance as usize].blocked;
+        let open: Vec<_> = outcome.undecided.iter().filter(|(_, instance)| !blocked(*instance)).collect();
         excused = match (&outcome.excuse, open.first()) {
             (Some(why), _) => Some(why.clone()),
             (None, None) => Some("a round waits for more processes than survive".into()),
             (None, Some(_)) if !outside.is_empty() => Some(format!("outside of {}", outside.join(", "))),
-            (None, Some((p, slot))) => {
-                let says = format!("instance {slot}: {p} has not decided after everything was healed ({} such)", open.len());
+            (None, Some((p, instance))) => {
+                let says = format!("instance {instance}: {p} has not decided after everything was healed ({} such)", open.len());
                 failures.push(Failure { what: What::Undecided, says });
                 None
             }
@@ -224,9 +224,9 @@ pub struct Tally {
     /// How often each fault fired.
     pub fired: Fired,
     /// For each kind in how many runs it fired.
-    pub with: BTreeMap<Kind, u64>,
+    pub with: BTreeMap<FaultKind, u64>,
     /// In how many runs two kinds fired both.
-    pub together: BTreeMap<(Kind, Kind), u64>,
+    pub together: BTreeMap<(FaultKind, FaultKind), u64>,
     /// The first runs that fail, by seed.
     pub first: BTreeMap<u64, (Plan, Vec<Failure>)>,
     /// A digest of the logs of all runs, whatever their order.
@@ -245,9 +245,9 @@ impl Tally {
         self.excused += if excused.is_some() { outcome.undecided.len() as u64 } else { 0 };
         self.outside += u64::from(!outside.is_empty());
         self.bounded += u64::from(outcome.findings.first().is_some_and(|first| first.bound == Some(Bound::Kept)));
-        self.hostile += u64::from(plan.hostile && plan.weather.share(Kind::Loss) >= 200);
+        self.hostile += u64::from(plan.hostile && plan.weather.share(FaultKind::Loss) >= 200);
         self.fired.add(&outcome.fired);
-        let fired: Vec<Kind> = Kind::ALL.into_iter().filter(|kind| outcome.fired.times(*kind) > 0).collect();
+        let fired: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|kind| outcome.fired.times(*kind) > 0).collect();
         for (k, a) in fired.iter().enumerate() {
             *self.with.entry(*a).or_default() += 1;
             fired[k + 1..].iter().for_each(|b| *self.together.entry((*a, *b)).or_default() += 1);
@@ -287,7 +287,7 @@ impl Tally {
     }
 
     /// How many pairs of kinds fired in one run, of how many.
-    pub fn pairs_of_kinds(&self, allowed: &[Kind]) -> (usize, usize) {
+    pub fn pairs_of_kinds(&self, allowed: &[FaultKind]) -> (usize, usize) {
         (self.together.len(), allowed.len() * allowed.len().saturating_sub(1) / 2)
     }
 }

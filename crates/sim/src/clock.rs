@@ -1,7 +1,7 @@
 //! The clock of a process, which is not the time.
 
 use crate::chance::Chance;
-use crate::faults::{Fired, Kind, MS, Weather};
+use crate::faults::{FaultKind, FaultPlan, Fired, MS};
 
 const HOUR: u64 = 3_600_000 * MS;
 
@@ -19,9 +19,9 @@ pub struct Clock {
 
 impl Clock {
     /// The clock of process `p`; whatever happens to it happens before `end`.
-    pub fn of(seed: u64, p: usize, weather: &Weather, end: u64, fired: &mut Fired) -> Clock {
+    pub fn of(seed: u64, p: usize, weather: &FaultPlan, end: u64, fired: &mut Fired) -> Clock {
         let mut clock = Clock { rate: 1000, base: 2 * HOUR, jumps: vec![], grain: 1 };
-        for kind in [Kind::Skew, Kind::Drift, Kind::JumpForward, Kind::JumpBack, Kind::Coalesce] {
+        for kind in [FaultKind::Skew, FaultKind::Drift, FaultKind::JumpForward, FaultKind::JumpBack, FaultKind::Coalesce] {
             let mut chance = Chance::of(seed, 2000 + 32 * p as u64 + kind as u64);
             if weather.share(kind) == 0 || !chance.permille(weather.share(kind)) {
                 continue;
@@ -29,10 +29,10 @@ impl Clock {
             fired.count(kind);
             let (at, by) = (chance.below(end), chance.below(HOUR) as i64);
             match kind {
-                Kind::Skew => clock.base += by as u64,
-                Kind::Drift => clock.rate = chance.between(800, 1201),
-                Kind::JumpForward => clock.jumps.push((at, by)),
-                Kind::JumpBack => clock.jumps.push((at, -by)),
+                FaultKind::Skew => clock.base += by as u64,
+                FaultKind::Drift => clock.rate = chance.between(800, 1201),
+                FaultKind::JumpForward => clock.jumps.push((at, by)),
+                FaultKind::JumpBack => clock.jumps.push((at, -by)),
                 _ => clock.grain = 20 * MS,
             }
         }
@@ -74,29 +74,29 @@ impl Clock {
 mod tests {
     use super::*;
 
-    fn with(kind: Kind) -> (Clock, Fired) {
+    fn with(kind: FaultKind) -> (Clock, Fired) {
         let mut fired = Fired::default();
-        (Clock::of(11, 2, &Weather::default().with(kind, 1000), 1000 * MS, &mut fired), fired)
+        (Clock::of(11, 2, &FaultPlan::default().with(kind, 1000), 1000 * MS, &mut fired), fired)
     }
 
     #[test]
     fn each_kind_does_what_it_says_and_is_counted() {
-        let calm = Clock::of(11, 2, &Weather::default(), 1000 * MS, &mut Fired::default());
+        let calm = Clock::of(11, 2, &FaultPlan::default(), 1000 * MS, &mut Fired::default());
         assert_eq!(calm.shows(5 * MS) - calm.shows(0), 5 * MS);
         assert_eq!(calm.reaches(3, calm.shows(77)), 77);
         let ahead = |clock: &Clock, now: u64| clock.shows(now) as i64 - calm.shows(now) as i64;
-        let (skew, fired) = with(Kind::Skew);
-        assert!(ahead(&skew, 0) > 0 && ahead(&skew, 0) == ahead(&skew, 500 * MS) && fired.times(Kind::Skew) == 1);
-        let (drift, _) = with(Kind::Drift);
+        let (skew, fired) = with(FaultKind::Skew);
+        assert!(ahead(&skew, 0) > 0 && ahead(&skew, 0) == ahead(&skew, 500 * MS) && fired.times(FaultKind::Skew) == 1);
+        let (drift, _) = with(FaultKind::Drift);
         assert!(ahead(&drift, 0) == 0 && ahead(&drift, 1000 * MS) == 2 * ahead(&drift, 500 * MS) && ahead(&drift, 1000 * MS) != 0);
-        let (forward, _) = with(Kind::JumpForward);
+        let (forward, _) = with(FaultKind::JumpForward);
         let mut healed = forward.clone();
         healed.heal(0);
         assert_eq!(ahead(&healed, 1000 * MS), 0);
-        let (back, _) = with(Kind::JumpBack);
+        let (back, _) = with(FaultKind::JumpBack);
         assert!(ahead(&forward, 0) == 0 && ahead(&forward, 1000 * MS) > 0);
         assert!(ahead(&back, 0) == 0 && ahead(&back, 1000 * MS) < 0);
-        let (coarse, _) = with(Kind::Coalesce);
+        let (coarse, _) = with(FaultKind::Coalesce);
         assert_eq!(coarse.reaches(0, coarse.shows(21 * MS)), 40 * MS);
     }
 

@@ -10,7 +10,7 @@
 //! After a crash what is found must be what was promised, or that and the batch that was under way: the state before or after. Less is
 //! amnesia, which only a lying disk may bring about; anything else is never right.
 
-use crate::faults::{Fired, Kind, Luck, Weather};
+use crate::faults::{FaultKind, FaultPlan, Fired, RandomFaults};
 use heardof_core::Pid;
 use heardof_node::storage::{self, Entry, HEADER, Log, Owner, Refusal};
 use std::collections::BTreeMap;
@@ -55,7 +55,7 @@ pub enum Found {
 #[derive(Debug)]
 pub struct Disk {
     owner: Owner,
-    luck: Luck,
+    random: RandomFaults,
     log: Log,
     truth: Vec<u8>,
     /// So much of it was there after the last crash.
@@ -73,12 +73,12 @@ pub struct Disk {
 
 impl Disk {
     /// The disk of process `p`, with a log that has nothing in it.
-    pub fn new(seed: u64, p: Pid, fingerprint: u64, weather: &Weather) -> Disk {
+    pub fn new(seed: u64, p: Pid, fingerprint: u64, weather: &FaultPlan) -> Disk {
         let owner = Owner { cluster: 1, fingerprint, process: p };
         let (truth, log) = storage::create(&owner);
         Disk {
             owner,
-            luck: Luck::of(seed, 3000 + 64 * p.index() as u64, weather),
+            random: RandomFaults::of(seed, 3000 + 64 * p.index() as u64, weather),
             log,
             left: HEADER,
             bytes: vec![],
@@ -94,7 +94,7 @@ impl Disk {
 
     /// From now on nothing goes wrong.
     pub fn heal(&mut self) {
-        self.luck.heal();
+        self.random.heal();
     }
 
     /// To be written with the next batch; `waits` is the round that the instance waits to enter.
@@ -117,14 +117,14 @@ impl Disk {
     /// # Panics
     /// If none was.
     pub fn end(&mut self, fired: &mut Fired) -> Written {
-        if self.luck.strikes(Kind::SyncError, fired) {
+        if self.random.fires(FaultKind::SyncError, fired) {
             return Written::Failed;
         }
         let (batch, waits) = self.writing.take().expect("a write is under way");
         self.truth.extend(&batch);
         self.promised = self.truth.len();
         self.ends.push(self.promised);
-        if !self.luck.strikes(Kind::LostSync, fired) {
+        if !self.random.fires(FaultKind::LostSync, fired) {
             self.safe = self.promised;
         }
         Written::Durable(waits)
@@ -138,10 +138,10 @@ impl Disk {
         }
         self.waits.clear();
         let at_risk = self.truth.len() - self.safe;
-        let torn = at_risk > 0 && self.luck.strikes(Kind::TornWrite, fired);
+        let torn = at_risk > 0 && self.random.fires(FaultKind::TornWrite, fired);
         self.left = if torn {
-            self.safe + self.luck.chance(Kind::TornWrite).below(at_risk as u64 + 1) as usize
-        } else if self.luck.chance(Kind::Restart).permille(500) {
+            self.safe + self.random.chance(FaultKind::TornWrite).below(at_risk as u64 + 1) as usize
+        } else if self.random.chance(FaultKind::Restart).permille(500) {
             self.truth.len()
         } else {
             self.safe
@@ -151,26 +151,26 @@ impl Disk {
     /// What happens to a file that nobody looks at.
     fn rots(&mut self, fired: &mut Fired) {
         let length = self.bytes.len();
-        if length > HEADER && self.luck.strikes(Kind::BitRot, fired) {
+        if length > HEADER && self.random.fires(FaultKind::BitRot, fired) {
             // Recovery has to be clever at the end: half of the bits are of the last batch.
             let last = self.ends.iter().rev().find(|end| **end < length).copied().unwrap_or(0);
-            let from = if self.luck.chance(Kind::BitRot).permille(500) { last } else { 0 };
-            let bit = self.luck.chance(Kind::BitRot).between(8 * from as u64, 8 * length as u64) as usize;
+            let from = if self.random.chance(FaultKind::BitRot).permille(500) { last } else { 0 };
+            let bit = self.random.chance(FaultKind::BitRot).between(8 * from as u64, 8 * length as u64) as usize;
             self.bytes[bit / 8] ^= 1 << (bit % 8);
             self.damaged = true;
         }
-        if length > 2 * SECTOR && self.luck.strikes(Kind::Misdirected, fired) {
+        if length > 2 * SECTOR && self.random.fires(FaultKind::Misdirected, fired) {
             let sectors = (length / SECTOR) as u64;
-            let mut one = || self.luck.chance(Kind::Misdirected).below(sectors) as usize * SECTOR;
+            let mut one = || self.random.chance(FaultKind::Misdirected).below(sectors) as usize * SECTOR;
             let (from, to) = (one(), one());
             self.bytes.copy_within(from..from + SECTOR, to);
             self.damaged |= from != to;
         }
-        if self.ends.len() > 1 && self.luck.strikes(Kind::Rollback, fired) {
-            let older = self.luck.chance(Kind::Rollback).below(self.ends.len() as u64) as usize;
+        if self.ends.len() > 1 && self.random.fires(FaultKind::Rollback, fired) {
+            let older = self.random.chance(FaultKind::Rollback).below(self.ends.len() as u64) as usize;
             self.bytes.truncate(self.ends[older]);
         }
-        if self.luck.strikes(Kind::TotalLoss, fired) {
+        if self.random.fires(FaultKind::TotalLoss, fired) {
             self.bytes.clear();
         }
     }
@@ -216,7 +216,7 @@ mod tests {
     }
 
     /// A disk on which `promised` batches are durable, and one is under way.
-    fn disk(seed: u64, weather: &Weather, promised: u64, fired: &mut Fired) -> Disk {
+    fn disk(seed: u64, weather: &FaultPlan, promised: u64, fired: &mut Fired) -> Disk {
         let mut disk = Disk::new(seed, Pid::new(1), 9, weather);
         for k in 0..=promised {
             disk.put(k % 3, &entry(k), Some(k));
@@ -229,7 +229,7 @@ mod tests {
     }
 
     /// The last rounds that are found, after a crash; `None`: refused.
-    fn found(weather: &Weather, seed: u64, fired: &mut Fired) -> Option<(Vec<u64>, bool)> {
+    fn found(weather: &FaultPlan, seed: u64, fired: &mut Fired) -> Option<(Vec<u64>, bool)> {
         let mut disk = disk(seed, weather, 10, fired);
         disk.crash(fired);
         match disk.restart(fired) {
@@ -250,7 +250,7 @@ mod tests {
 
     #[test]
     fn an_honest_disk_gives_the_state_before_or_after() {
-        for weather in [Weather::default(), Weather::default().with(Kind::TornWrite, 1000)] {
+        for weather in [FaultPlan::default(), FaultPlan::default().with(FaultKind::TornWrite, 1000)] {
             let all: Vec<_> = (0..200).map(|seed| found(&weather, seed, &mut Fired::default()).expect("nothing is damaged")).collect();
             assert!(all.iter().all(|(rounds, forgot)| !forgot && (rounds == &BEFORE || rounds == &AFTER)), "{all:?}");
             assert!(all.iter().any(|(rounds, _)| rounds == &BEFORE) && all.iter().any(|(rounds, _)| rounds == &AFTER));
@@ -259,10 +259,10 @@ mod tests {
 
     #[test]
     fn a_damaged_file_gives_one_of_them_or_is_refused() {
-        for kind in [Kind::BitRot, Kind::Misdirected] {
+        for kind in [FaultKind::BitRot, FaultKind::Misdirected] {
             let (mut refused, mut fired) = (0, Fired::default());
             for seed in 0..300 {
-                match found(&Weather::default().with(kind, 1000), seed, &mut fired) {
+                match found(&FaultPlan::default().with(kind, 1000), seed, &mut fired) {
                     None => refused += 1,
                     Some((rounds, forgot)) => assert!(!forgot && (rounds == BEFORE || rounds == AFTER), "{kind} {seed}: {rounds:?}"),
                 }
@@ -273,11 +273,11 @@ mod tests {
 
     #[test]
     fn a_lying_disk_forgets_and_that_is_noticed() {
-        for kind in [Kind::LostSync, Kind::Rollback, Kind::TotalLoss] {
+        for kind in [FaultKind::LostSync, FaultKind::Rollback, FaultKind::TotalLoss] {
             let (mut forgetful, mut fired) = (0, Fired::default());
             for seed in 0..300 {
-                let share = if kind == Kind::LostSync { 500 } else { 1000 };
-                let (rounds, forgot) = found(&Weather::default().with(kind, share), seed, &mut fired).expect("nothing is damaged");
+                let share = if kind == FaultKind::LostSync { 500 } else { 1000 };
+                let (rounds, forgot) = found(&FaultPlan::default().with(kind, share), seed, &mut fired).expect("nothing is damaged");
                 assert_eq!(forgot, rounds != BEFORE && rounds != AFTER, "{kind} {seed}: {rounds:?}");
                 forgetful += usize::from(forgot);
             }
@@ -288,7 +288,7 @@ mod tests {
     /// A batch is not forgotten by the disk as long as the file shows that there was one.
     #[test]
     fn what_the_file_shows_is_not_forgotten() {
-        let mut disk = disk(1, &Weather::default(), 3, &mut Fired::default());
+        let mut disk = disk(1, &FaultPlan::default(), 3, &mut Fired::default());
         disk.bytes = disk.truth.clone();
         let [.., before, last] = disk.ends[..] else { panic!("three are durable") };
         assert!(disk.could_tell(before) && !disk.could_tell(last));
@@ -302,9 +302,9 @@ mod tests {
 
     #[test]
     fn a_failed_sync_leaves_the_batch_under_way() {
-        let (mut fired, weather) = (Fired::default(), Weather::default().with(Kind::SyncError, 1000));
+        let (mut fired, weather) = (Fired::default(), FaultPlan::default().with(FaultKind::SyncError, 1000));
         let mut disk = disk(1, &weather, 0, &mut fired);
-        assert_eq!((disk.end(&mut fired), fired.times(Kind::SyncError)), (Written::Failed, 1));
+        assert_eq!((disk.end(&mut fired), fired.times(FaultKind::SyncError)), (Written::Failed, 1));
         disk.heal();
         assert_eq!(disk.end(&mut fired), Written::Durable(vec![(0, 0)]));
     }

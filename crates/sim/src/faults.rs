@@ -10,21 +10,21 @@ macro_rules! kinds {
     ($($(#[doc = $doc:literal])* $kind:ident $name:literal $most:literal,)*) => {
         /// A kind of fault.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-        pub enum Kind { $($(#[doc = $doc])* $kind,)* }
-        impl Kind {
+        pub enum FaultKind { $($(#[doc = $doc])* $kind,)* }
+        impl FaultKind {
             /// All of them.
-            pub const ALL: [Kind; [$($most),*].len()] = [$(Kind::$kind),*];
+            pub const ALL: [FaultKind; [$($most),*].len()] = [$(FaultKind::$kind),*];
             /// What it is called on the command line.
             pub fn name(self) -> &'static str {
-                match self { $(Kind::$kind => $name),* }
+                match self { $(FaultKind::$kind => $name),* }
             }
             /// What it does.
             pub fn says(self) -> &'static str {
-                match self { $(Kind::$kind => concat!($($doc),*).trim_ascii_start(),)* }
+                match self { $(FaultKind::$kind => concat!($($doc),*).trim_ascii_start(),)* }
             }
             /// The largest share, in thousandths, that the swarm draws.
             fn most(self) -> u32 {
-                match self { $(Kind::$kind => $most),* }
+                match self { $(FaultKind::$kind => $most),* }
             }
         }
     };
@@ -100,56 +100,56 @@ kinds! {
 }
 
 /// The kinds that only a process with a disk can survive, or that happen to disks.
-pub const OF_DISKS: [Kind; 12] = [
-    Kind::Restart,
-    Kind::RestartStorm,
-    Kind::Blackout,
-    Kind::TornWrite,
-    Kind::SlowDisk,
-    Kind::DiskFull,
-    Kind::SyncError,
-    Kind::LostSync,
-    Kind::BitRot,
-    Kind::Misdirected,
-    Kind::Rollback,
-    Kind::TotalLoss,
+pub const OF_DISKS: [FaultKind; 12] = [
+    FaultKind::Restart,
+    FaultKind::RestartStorm,
+    FaultKind::Blackout,
+    FaultKind::TornWrite,
+    FaultKind::SlowDisk,
+    FaultKind::DiskFull,
+    FaultKind::SyncError,
+    FaultKind::LostSync,
+    FaultKind::BitRot,
+    FaultKind::Misdirected,
+    FaultKind::Rollback,
+    FaultKind::TotalLoss,
 ];
 
-impl fmt::Display for Kind {
+impl fmt::Display for FaultKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.name())
     }
 }
 
-impl Kind {
+impl FaultKind {
     /// Whether it is something of links that lasts.
     pub(crate) fn is_of_links(self) -> bool {
-        matches!(self, Kind::Clog | Kind::Split | Kind::Isolate | Kind::Bridge | Kind::OneWay | Kind::Flap)
+        matches!(self, FaultKind::Clog | FaultKind::Split | FaultKind::Isolate | FaultKind::Bridge | FaultKind::OneWay | FaultKind::Flap)
     }
     /// The kind with this name.
-    pub fn named(name: &str) -> Option<Kind> {
-        Kind::ALL.into_iter().find(|kind| kind.name() == name)
+    pub fn named(name: &str) -> Option<FaultKind> {
+        FaultKind::ALL.into_iter().find(|kind| kind.name() == name)
     }
 }
 
 /// Which faults there are in a run, and how many: for each kind a share in thousandths, 0 where there are none.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Weather([u32; Kind::ALL.len()]);
+pub struct FaultPlan([u32; FaultKind::ALL.len()]);
 
-impl Default for Weather {
+impl Default for FaultPlan {
     /// Nothing goes wrong.
-    fn default() -> Weather {
-        Weather([0; Kind::ALL.len()])
+    fn default() -> FaultPlan {
+        FaultPlan([0; FaultKind::ALL.len()])
     }
 }
 
-impl Weather {
+impl FaultPlan {
     /// A random part of the kinds that are allowed, each with a random share.
-    pub fn swarm(chance: &mut Chance, allowed: &[Kind]) -> Weather {
-        let mut weather = Weather::default();
+    pub fn swarm(chance: &mut Chance, allowed: &[FaultKind]) -> FaultPlan {
+        let mut weather = FaultPlan::default();
         // Some runs have few faults, some nearly all of them.
         let density = 100 + chance.below(600) as u32;
-        for kind in Kind::ALL {
+        for kind in FaultKind::ALL {
             let (is_on, share) = (chance.permille(density), 1 + chance.below(u64::from(kind.most())) as u32);
             if is_on && allowed.contains(&kind) {
                 weather.0[kind as usize] = share;
@@ -158,82 +158,82 @@ impl Weather {
         weather
     }
     /// The share of a kind.
-    pub fn share(&self, kind: Kind) -> u32 {
+    pub fn share(&self, kind: FaultKind) -> u32 {
         self.0[kind as usize]
     }
     /// The same with this share of a kind.
     #[must_use]
-    pub fn with(mut self, kind: Kind, share: u32) -> Weather {
+    pub fn with(mut self, kind: FaultKind, share: u32) -> FaultPlan {
         self.0[kind as usize] = share.min(1000);
         self
     }
     /// The kinds that there are.
-    pub fn kinds(&self) -> impl Iterator<Item = Kind> + '_ {
-        Kind::ALL.into_iter().filter(|kind| self.share(*kind) > 0)
+    pub fn kinds(&self) -> impl Iterator<Item = FaultKind> + '_ {
+        FaultKind::ALL.into_iter().filter(|kind| self.share(*kind) > 0)
     }
 }
 
-impl fmt::Display for Weather {
+impl fmt::Display for FaultPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts: Vec<String> = self.kinds().map(|kind| format!("{kind} {}‰", self.share(kind))).collect();
         f.write_str(if parts.is_empty() { "none".into() } else { parts.join(", ") }.as_str())
     }
 }
 
-/// What strikes one thing, a network or a disk: for each kind of fault a sequence of chance of its own, so that a run without one of them has
+/// What fires one thing, a network or a disk: for each kind of fault a sequence of chance of its own, so that a run without one of them has
 /// the others as before.
 #[derive(Debug)]
-pub(crate) struct Luck {
-    weather: Weather,
+pub(crate) struct RandomFaults {
+    weather: FaultPlan,
     chances: Vec<Chance>,
 }
 
-impl Luck {
+impl RandomFaults {
     /// `name` and the numbers after it, one for each kind, name the sequences.
-    pub(crate) fn of(seed: u64, name: u64, weather: &Weather) -> Luck {
-        let chances = Kind::ALL.iter().map(|kind| Chance::of(seed, name + *kind as u64)).collect();
-        Luck { weather: weather.clone(), chances }
+    pub(crate) fn of(seed: u64, name: u64, weather: &FaultPlan) -> RandomFaults {
+        let chances = FaultKind::ALL.iter().map(|kind| Chance::of(seed, name + *kind as u64)).collect();
+        RandomFaults { weather: weather.clone(), chances }
     }
-    /// From now on nothing strikes.
+    /// From now on nothing fires.
     pub(crate) fn heal(&mut self) {
-        self.weather = Weather::default();
+        self.weather = FaultPlan::default();
     }
     /// The share of a kind.
-    pub(crate) fn share(&self, kind: Kind) -> u32 {
+    pub(crate) fn share(&self, kind: FaultKind) -> u32 {
         self.weather.share(kind)
     }
     /// The sequence of a kind.
-    pub(crate) fn chance(&mut self, kind: Kind) -> &mut Chance {
+    pub(crate) fn chance(&mut self, kind: FaultKind) -> &mut Chance {
         &mut self.chances[kind as usize]
     }
-    /// Whether it strikes now, which is counted.
-    pub(crate) fn strikes(&mut self, kind: Kind, fired: &mut Fired) -> bool {
+    /// Whether it fires now, which is counted.
+    pub(crate) fn fires(&mut self, kind: FaultKind, fired: &mut Fired) -> bool {
         let share = self.share(kind);
-        let strikes = share > 0 && self.chance(kind).permille(share);
-        if strikes {
+        let fires = share > 0 && self.chance(kind).permille(share);
+        if fires {
             fired.count(kind);
         }
-        strikes
+        fires
     }
 }
 
 /// How often each kind of fault fired.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Fired([u64; Kind::ALL.len()]);
+pub struct Fired([u64; FaultKind::ALL.len()]);
 
 impl Default for Fired {
     fn default() -> Fired {
-        Fired([0; Kind::ALL.len()])
+        Fired([0; FaultKind::ALL.len()])
     }
 }
 
 impl Fired {
     /// It has fired once more.
-    pub fn count(&mut self, kind: Kind) {
+    pub fn count(&mut self, kind: FaultKind) {
         self.0[kind as usize] += 1;
     }
     /// How often.
-    pub fn times(&self, kind: Kind) -> u64 {
+    pub fn times(&self, kind: FaultKind) -> u64 {
         self.0[kind as usize]
     }
     /// Adds those of another run.
@@ -246,7 +246,7 @@ impl Fired {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Window {
     /// What.
-    pub kind: Kind,
+    pub kind: FaultKind,
     /// From when, in nanoseconds of virtual time.
     pub from: u64,
     /// Until when.
@@ -266,16 +266,16 @@ impl Window {
         let [a, b] = self.pair;
         let apart = self.part[from] != self.part[to];
         match self.kind {
-            Kind::Split => apart,
-            Kind::Bridge => apart && from != a && to != a,
-            Kind::Isolate => from == a || to == a,
-            Kind::OneWay => (from, to) == (a, b),
-            Kind::Flap => (from, to) == (a, b) && (now / (3 * MS)).is_multiple_of(2),
+            FaultKind::Split => apart,
+            FaultKind::Bridge => apart && from != a && to != a,
+            FaultKind::Isolate => from == a || to == a,
+            FaultKind::OneWay => (from, to) == (a, b),
+            FaultKind::Flap => (from, to) == (a, b) && (now / (3 * MS)).is_multiple_of(2),
             _ => false,
         }
     }
     /// Whether it is of this kind, and of this process, and now.
-    pub fn is_of(&self, kind: Kind, p: usize, now: u64) -> bool {
+    pub fn is_of(&self, kind: FaultKind, p: usize, now: u64) -> bool {
         self.kind == kind && self.pair[0] == p && self.covers(now)
     }
     /// Whether it is now.
@@ -285,22 +285,22 @@ impl Window {
 }
 
 /// The kinds that last for a while.
-const LASTING: [Kind; 11] = [
-    Kind::Clog,
-    Kind::Split,
-    Kind::Isolate,
-    Kind::Bridge,
-    Kind::OneWay,
-    Kind::Flap,
-    Kind::Pause,
-    Kind::Slow,
-    Kind::RestartStorm,
-    Kind::SlowDisk,
-    Kind::DiskFull,
+const LASTING: [FaultKind; 11] = [
+    FaultKind::Clog,
+    FaultKind::Split,
+    FaultKind::Isolate,
+    FaultKind::Bridge,
+    FaultKind::OneWay,
+    FaultKind::Flap,
+    FaultKind::Pause,
+    FaultKind::Slow,
+    FaultKind::RestartStorm,
+    FaultKind::SlowDisk,
+    FaultKind::DiskFull,
 ];
 
 /// When what lasts happens in a run of n processes, up to the time `end`: the larger the share, the larger the part of the time.
-pub fn windows(weather: &Weather, seed: u64, n: usize, end: u64) -> Vec<Window> {
+pub fn windows(weather: &FaultPlan, seed: u64, n: usize, end: u64) -> Vec<Window> {
     let mut windows = vec![];
     for kind in LASTING.into_iter().filter(|kind| weather.share(*kind) > 0) {
         let mut chance = Chance::of(seed, 1000 + kind as u64);
@@ -322,30 +322,38 @@ pub fn windows(weather: &Weather, seed: u64, n: usize, end: u64) -> Vec<Window> 
     windows
 }
 
+#[deprecated(note = "renamed to `FaultKind`")]
+#[doc(hidden)]
+pub use FaultKind as Kind;
+
+#[deprecated(note = "renamed to `FaultPlan`")]
+#[doc(hidden)]
+pub use FaultPlan as Weather;
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn every_kind_has_a_name_of_its_own_and_an_explanation() {
-        for kind in Kind::ALL {
-            assert_eq!(Kind::named(kind.name()), Some(kind));
+        for kind in FaultKind::ALL {
+            assert_eq!(FaultKind::named(kind.name()), Some(kind));
             assert!(kind.says().ends_with('.'), "{kind}");
         }
-        assert_eq!(Kind::named("rain"), None);
+        assert_eq!(FaultKind::named("rain"), None);
     }
 
     #[test]
     fn the_swarm_draws_every_kind_alone_and_together() {
-        let weathers: Vec<Weather> = (0..2000).map(|seed| Weather::swarm(&mut Chance::of(seed, 0), &Kind::ALL)).collect();
-        for a in Kind::ALL {
-            for b in Kind::ALL {
+        let weathers: Vec<FaultPlan> = (0..2000).map(|seed| FaultPlan::swarm(&mut Chance::of(seed, 0), &FaultKind::ALL)).collect();
+        for a in FaultKind::ALL {
+            for b in FaultKind::ALL {
                 assert!(weathers.iter().any(|w| w.share(a) > 0 && w.share(b) > 0), "{a} and {b}");
                 assert!(a == b || weathers.iter().any(|w| w.share(a) > 0 && w.share(b) == 0), "{a} without {b}");
             }
         }
-        let few = Weather::swarm(&mut Chance::of(3, 0), &[Kind::Loss]);
-        assert!(few.kinds().all(|kind| kind == Kind::Loss));
+        let few = FaultPlan::swarm(&mut Chance::of(3, 0), &[FaultKind::Loss]);
+        assert!(few.kinds().all(|kind| kind == FaultKind::Loss));
     }
 
     #[test]
@@ -355,22 +363,22 @@ mod tests {
             let pairs = (0..3).flat_map(|a| (0..3).map(move |b| (a, b))).filter(|(a, b)| a != b);
             pairs.filter(|(a, b)| window(kind).cuts(now, *a, *b)).collect()
         };
-        assert_eq!(cut(Kind::Split, 10), [(0, 1), (1, 0), (1, 2), (2, 1)]);
-        assert_eq!(cut(Kind::Bridge, 10), [(1, 2), (2, 1)]);
-        assert_eq!(cut(Kind::Isolate, 19), [(0, 1), (0, 2), (1, 0), (2, 0)]);
-        assert_eq!(cut(Kind::OneWay, 10), [(0, 2)]);
-        assert_eq!((cut(Kind::Split, 9), cut(Kind::Split, 20)), (vec![], vec![]));
+        assert_eq!(cut(FaultKind::Split, 10), [(0, 1), (1, 0), (1, 2), (2, 1)]);
+        assert_eq!(cut(FaultKind::Bridge, 10), [(1, 2), (2, 1)]);
+        assert_eq!(cut(FaultKind::Isolate, 19), [(0, 1), (0, 2), (1, 0), (2, 0)]);
+        assert_eq!(cut(FaultKind::OneWay, 10), [(0, 2)]);
+        assert_eq!((cut(FaultKind::Split, 9), cut(FaultKind::Split, 20)), (vec![], vec![]));
     }
 
     #[test]
     fn windows_last_as_long_as_their_share_says() {
         let end = 1_000_000 * MS;
         for share in [100, 500] {
-            let found = windows(&Weather::default().with(Kind::Split, share), 5, 3, end);
+            let found = windows(&FaultPlan::default().with(FaultKind::Split, share), 5, 3, end);
             let lasts: u64 = found.iter().map(|w| w.until - w.from).sum();
             let found = lasts * 1000 / end;
             assert!((u64::from(share) * 8 / 10..u64::from(share) * 12 / 10).contains(&found), "{share}: {found}");
         }
-        assert_eq!(windows(&Weather::default(), 5, 3, end), []);
+        assert_eq!(windows(&FaultPlan::default(), 5, 3, end), []);
     }
 }

@@ -22,15 +22,15 @@ mod chance;
 mod clock;
 mod disk;
 pub mod faults;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
 mod liveness;
 mod machine;
 mod network;
 pub mod oracle;
 pub mod plan;
-#[cfg(feature = "canaries")]
-pub mod planted;
-#[cfg(not(feature = "canaries"))]
-mod planted;
 pub mod run;
 mod task;
 mod told;
@@ -38,6 +38,14 @@ mod traces;
 
 pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, judged, shrink};
 pub use chance::Chance;
-pub use faults::{Kind, Weather};
+pub use faults::{FaultKind, FaultPlan};
 pub use plan::{Plan, Swarm};
 pub use traces::traces;
+
+#[deprecated(note = "renamed to `FaultKind`")]
+#[doc(hidden)]
+pub use FaultKind as Kind;
+
+#[deprecated(note = "renamed to `FaultPlan`")]
+#[doc(hidden)]
+pub use FaultPlan as Weather;

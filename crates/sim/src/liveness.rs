@@ -2,7 +2,7 @@
 
 use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Kind, Speaks};
+use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::Rounds;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Sort, Value};
@@ -16,7 +16,7 @@ pub fn endless<P: Specified>() -> bool {
 
 /// Whether the text says that in the end something is so.
 pub fn terminates<P: Specified>() -> bool {
-    !Spec::<P>::of(&|kind| *kind == Kind::Termination).is_empty()
+    !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
 /// Whether everybody hears the survivors and nobody else, in each round of some phase, satisfies the safety predicates and those of the good
@@ -74,8 +74,8 @@ fn good<P: Specified>(
             let ho = HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`");
             for spec in specs {
                 let speaks = match &spec.kind {
-                    Kind::Safety => true,
-                    Kind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|round| round == name),
+                    SpecKind::Safety => true,
+                    SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|round| round == name),
                     _ => false,
                 };
                 // The states are unknown here, so a predicate that needs them counts as false.

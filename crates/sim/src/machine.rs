@@ -109,7 +109,7 @@ pub enum Life {
 
 /// How far a process gets in the event in which it crashes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Doom {
+pub struct Crash {
     /// How many frames it still sends; `None`: it does not even tell what is to be written.
     pub frames: Option<u64>,
     /// When it comes back; `None`: never.
@@ -130,7 +130,7 @@ pub struct Machine<'a> {
     /// How often it has crashed.
     pub crashes: u64,
     /// It crashes in its next event.
-    pub doom: Option<Doom>,
+    pub crash: Option<Crash>,
     /// Slow: it does nothing before.
     pub busy: u64,
     /// The virtual time of the turn in which its timer fires.
@@ -162,7 +162,7 @@ impl<'a> Machine<'a> {
             disk: plan.durable.then(|| Disk::new(plan.seed, Pid::new(k), FINGERPRINT, &plan.weather)),
             life: Life::Up,
             crashes: 0,
-            doom: None,
+            crash: None,
             busy: 0,
             armed: u64::MAX,
             recordings: vec![Recording::default(); plan.slots as usize],
@@ -251,8 +251,8 @@ impl<'a> Machine<'a> {
         self.member.forget(config(plan, k, self.crashes));
         self.steady = Steady::default();
         // What it recorded before it ever was durable is void.
-        for (slot, recording) in self.recordings.iter_mut().enumerate().filter(|_| keeps && !forgot) {
-            if !entries.contains_key(&(slot as u64)) {
+        for (instance, recording) in self.recordings.iter_mut().enumerate().filter(|_| keeps && !forgot) {
+            if !entries.contains_key(&(instance as u64)) {
                 *recording = Recording::default();
             }
         }

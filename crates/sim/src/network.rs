@@ -1,10 +1,10 @@
 //! The network of a run: what becomes of a frame.
 //!
-//! A node puts into one frame what many instances have to say. Whole frames are delayed, repeated, damaged and cut off; loss strikes each message by
+//! A node puts into one frame what many instances have to say. Whole frames are delayed, repeated, damaged and cut off; loss fires each message by
 //! itself, as if each had a frame of its own: what instances hear has to differ, or a run of many instances finds no more than one of a few.
 
 use crate::chance::Chance;
-use crate::faults::{Fired, Kind, Luck, MS, Weather, Window};
+use crate::faults::{FaultKind, FaultPlan, Fired, MS, RandomFaults, Window};
 use heardof_node::wire::{self, Section};
 
 /// A link that overflows holds so many frames.
@@ -34,7 +34,7 @@ impl Arrival {
 #[derive(Debug)]
 pub struct Network {
     n: usize,
-    luck: Luck,
+    random: RandomFaults,
     windows: Vec<Window>,
     timeout: u64,
     latency: Chance,
@@ -46,21 +46,21 @@ pub struct Network {
 
 impl Network {
     /// The network of a run. `timeout` is how long a round waits.
-    pub fn new(seed: u64, n: usize, weather: &Weather, windows: &[Window], timeout: u64) -> Network {
+    pub fn new(seed: u64, n: usize, weather: &FaultPlan, windows: &[Window], timeout: u64) -> Network {
         Network {
             n,
-            luck: Luck::of(seed, 0, weather),
+            random: RandomFaults::of(seed, 0, weather),
             windows: windows.iter().filter(|w| w.kind.is_of_links()).cloned().collect(),
             timeout,
             latency: Chance::of(seed, 999),
-            under_way: vec![vec![]; if weather.share(Kind::Overflow) > 0 { n * n } else { 0 }],
+            under_way: vec![vec![]; if weather.share(FaultKind::Overflow) > 0 { n * n } else { 0 }],
             rest: vec![],
         }
     }
 
     /// From now on nothing goes wrong. What is under way still arrives.
     pub fn heal(&mut self) {
-        self.luck.heal();
+        self.random.heal();
         self.windows.clear();
     }
 
@@ -77,57 +77,57 @@ impl Network {
         if let Some(window) = self.windows.iter().find(|window| window.cuts(now, from, to)) {
             return fired.count(window.kind);
         }
-        if self.luck.share(Kind::Loss) > 0 && !self.loses(frame, fired) {
+        if self.random.share(FaultKind::Loss) > 0 && !self.loses(frame, fired) {
             return;
         }
         let mut at = now + self.latency.between(MS / 10, MS);
-        if self.luck.strikes(Kind::Reorder, fired) {
-            at += self.luck.chance(Kind::Reorder).below(self.timeout.max(5 * MS));
+        if self.random.fires(FaultKind::Reorder, fired) {
+            at += self.random.chance(FaultKind::Reorder).below(self.timeout.max(5 * MS));
         }
-        if self.luck.strikes(Kind::Delay, fired) {
-            at += self.luck.chance(Kind::Delay).below(4 * self.timeout);
+        if self.random.fires(FaultKind::Delay, fired) {
+            at += self.random.chance(FaultKind::Delay).below(4 * self.timeout);
         }
-        let clogs = |w: &&Window| w.kind == Kind::Clog && w.covers(now) && w.pair == [from, to];
+        let clogs = |w: &&Window| w.kind == FaultKind::Clog && w.covers(now) && w.pair == [from, to];
         if let Some(window) = self.windows.iter().find(clogs) {
-            fired.count(Kind::Clog);
+            fired.count(FaultKind::Clog);
             at = at.max(window.until);
         }
-        if self.luck.share(Kind::Overflow) > 0 {
+        if self.random.share(FaultKind::Overflow) > 0 {
             let link = &mut self.under_way[from * self.n + to];
             link.retain(|at| *at > now);
             // A share of the links is narrow.
-            let narrow = (from * 7 + to * 13) % 10 < 1 + self.luck.share(Kind::Overflow) as usize / 50;
+            let narrow = (from * 7 + to * 13) % 10 < 1 + self.random.share(FaultKind::Overflow) as usize / 50;
             if narrow && link.len() >= LINK_HOLDS {
-                return fired.count(Kind::Overflow);
+                return fired.count(FaultKind::Overflow);
             }
             link.push(at);
         }
-        if self.luck.strikes(Kind::Duplicate, fired) {
-            let again = at + self.luck.chance(Kind::Duplicate).below(3 * MS);
+        if self.random.fires(FaultKind::Duplicate, fired) {
+            let again = at + self.random.chance(FaultKind::Duplicate).below(3 * MS);
             arrives(Arrival { at: again, flips: None }, frame);
         }
-        if self.luck.strikes(Kind::Stale, fired) {
+        if self.random.fires(FaultKind::Stale, fired) {
             // In the next round, or when all is over.
-            let chance = self.luck.chance(Kind::Stale);
+            let chance = self.random.chance(FaultKind::Stale);
             let again = at + (chance.below(2000 * MS) >> chance.below(10));
             arrives(Arrival { at: again, flips: None }, frame);
         }
-        let corrupt = self.luck.strikes(Kind::Corrupt, fired);
-        let flips = corrupt.then(|| self.luck.chance(Kind::Corrupt).below(8 * frame.len() as u64) as usize);
+        let corrupt = self.random.fires(FaultKind::Corrupt, fired);
+        let flips = corrupt.then(|| self.random.chance(FaultKind::Corrupt).below(8 * frame.len() as u64) as usize);
         arrives(Arrival { at, flips }, frame);
     }
 
     /// Takes out of a frame what is lost; whether anything is left.
     fn loses(&mut self, frame: &mut Vec<u8>, fired: &mut Fired) -> bool {
         if wire::sections(frame).next().is_none() {
-            return !self.luck.strikes(Kind::Loss, fired);
+            return !self.random.fires(FaultKind::Loss, fired);
         }
         // From the first loss on, what arrives is written anew.
         let (mut at, mut lossy) = (wire::HEADER, false);
         for section in wire::sections(frame) {
             let whole = at..at + wire::SECTION_HEADER + section.payload.len();
             at = whole.end;
-            let arrives = section.count == 1 && !self.luck.strikes(Kind::Loss, fired);
+            let arrives = section.count == 1 && !self.random.fires(FaultKind::Loss, fired);
             if !arrives && !lossy {
                 self.rest.clear();
                 self.rest.extend_from_slice(&frame[..whole.start]);
@@ -151,7 +151,7 @@ impl Network {
     fn loses_some(&mut self, section: &Section<'_>, fired: &mut Fired) {
         let mut arrived = 0;
         for k in 0..=section.count {
-            if k < section.count && !self.luck.strikes(Kind::Loss, fired) {
+            if k < section.count && !self.random.fires(FaultKind::Loss, fired) {
                 arrived += 1;
             } else if arrived > 0 {
                 let instance = section.instance + u64::from(k - arrived);
@@ -168,7 +168,7 @@ mod tests {
     use heardof_core::Pid;
 
     /// What arrives of a thousand frames from p0 to p1, one each millisecond, and when.
-    fn thousand(weather: Weather, windows: &[Window]) -> (Vec<(u64, Vec<u8>)>, Fired) {
+    fn thousand(weather: FaultPlan, windows: &[Window]) -> (Vec<(u64, Vec<u8>)>, Fired) {
         let (mut network, mut fired, mut found) = (Network::new(1, 2, &weather, windows, 50 * MS), Fired::default(), vec![]);
         for k in 0..1000_u64 {
             network.send(k * MS, 0, 1, &mut k.to_le_bytes().to_vec(), &mut fired, |arrival, frame| {
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_calm_network_delivers_everything_within_a_millisecond() {
-        let (found, fired) = thousand(Weather::default(), &[]);
+        let (found, fired) = thousand(FaultPlan::default(), &[]);
         assert_eq!((found.len(), fired), (1000, Fired::default()));
         assert!(found.iter().zip(0..).all(|((at, _), k)| (k * MS..(k + 1) * MS).contains(at)));
     }
@@ -190,22 +190,30 @@ mod tests {
     #[test]
     fn each_kind_of_fault_does_what_it_says() {
         let late = |found: &[(u64, Vec<u8>)], by: u64| found.iter().filter(|(at, frame)| *at > number(frame) * MS + by).count();
-        for kind in [Kind::Loss, Kind::Delay, Kind::Reorder, Kind::Duplicate, Kind::Stale, Kind::Corrupt, Kind::Overflow] {
-            let (found, fired) = thousand(Weather::default().with(kind, 400), &[]);
+        for kind in [
+            FaultKind::Loss,
+            FaultKind::Delay,
+            FaultKind::Reorder,
+            FaultKind::Duplicate,
+            FaultKind::Stale,
+            FaultKind::Corrupt,
+            FaultKind::Overflow,
+        ] {
+            let (found, fired) = thousand(FaultPlan::default().with(kind, 400), &[]);
             let times = fired.times(kind) as usize;
-            let times_of_others: u64 = Kind::ALL.iter().filter(|other| **other != kind).map(|other| fired.times(*other)).sum();
+            let times_of_others: u64 = FaultKind::ALL.iter().filter(|other| **other != kind).map(|other| fired.times(*other)).sum();
             assert_eq!(times_of_others, 0, "{kind}");
             match kind {
-                Kind::Overflow => assert_eq!((found.len(), times), (1000, 0), "one frame at a time overflows nothing"),
+                FaultKind::Overflow => assert_eq!((found.len(), times), (1000, 0), "one frame at a time overflows nothing"),
                 _ => assert!((350..450).contains(&times), "{kind} {times}"),
             }
             match kind {
-                Kind::Loss => assert_eq!(found.len(), 1000 - times),
-                Kind::Duplicate => assert_eq!(found.len(), 1000 + times),
-                Kind::Stale => assert!(found.len() == 1000 + times && (times / 4..times / 2).contains(&late(&found, 100 * MS))),
-                Kind::Delay => assert!((times - 20..=times).contains(&late(&found, MS)), "few are delayed by next to nothing"),
-                Kind::Reorder => assert!(late(&found, 51 * MS) == 0 && (times / 2..=times).contains(&late(&found, MS))),
-                Kind::Corrupt => {
+                FaultKind::Loss => assert_eq!(found.len(), 1000 - times),
+                FaultKind::Duplicate => assert_eq!(found.len(), 1000 + times),
+                FaultKind::Stale => assert!(found.len() == 1000 + times && (times / 4..times / 2).contains(&late(&found, 100 * MS))),
+                FaultKind::Delay => assert!((times - 20..=times).contains(&late(&found, MS)), "few are delayed by next to nothing"),
+                FaultKind::Reorder => assert!(late(&found, 51 * MS) == 0 && (times / 2..=times).contains(&late(&found, MS))),
+                FaultKind::Corrupt => {
                     let flipped = found.iter().zip(0_u64..).filter(|((_, frame), k)| (number(frame) ^ k).count_ones() == 1);
                     assert_eq!(flipped.count(), times);
                 }
@@ -224,11 +232,12 @@ mod tests {
         let header = wire::Header { cluster: 1, fingerprint: 2, sender: Pid::new(0) };
         let mut sections = vec![];
         for (instance, count) in [(0, 1), (7, 1), (10, 90)] {
-            let section = Section { kind: wire::Kind::Message, instance, count, round: 3, payload: b"said" };
+            let section = Section { kind: wire::SectionKind::Message, instance, count, round: 3, payload: b"said" };
             wire::put_section(&mut sections, &section);
         }
         let frame = wire::frame(&header, &sections);
-        let (mut network, mut fired) = (Network::new(1, 2, &Weather::default().with(Kind::Loss, 400), &[], 50 * MS), Fired::default());
+        let (mut network, mut fired) =
+            (Network::new(1, 2, &FaultPlan::default().with(FaultKind::Loss, 400), &[], 50 * MS), Fired::default());
         let mut arrived = vec![0_u64; 100];
         for _ in 0..1000 {
             network.send(0, 0, 1, &mut frame.clone(), &mut fired, |_, frame| {
@@ -242,26 +251,26 @@ mod tests {
         }
         let (said, unsaid): (Vec<_>, Vec<_>) = (0..100).partition(|k| [0, 7].contains(k) || *k >= 10);
         assert!(said.iter().all(|k| (500..700).contains(&arrived[*k])) && unsaid.iter().all(|k| arrived[*k] == 0), "{arrived:?}");
-        assert_eq!(arrived.iter().sum::<u64>() + fired.times(Kind::Loss), 92 * 1000);
+        assert_eq!(arrived.iter().sum::<u64>() + fired.times(FaultKind::Loss), 92 * 1000);
     }
 
     #[test]
     fn a_clogged_link_floods_and_a_narrow_one_overflows() {
-        let window = Window { kind: Kind::Clog, from: 100 * MS, until: 200 * MS, pair: [0, 1], part: vec![false; 2] };
-        let (found, fired) = thousand(Weather::default(), std::slice::from_ref(&window));
-        assert_eq!(fired.times(Kind::Clog), 100);
+        let window = Window { kind: FaultKind::Clog, from: 100 * MS, until: 200 * MS, pair: [0, 1], part: vec![false; 2] };
+        let (found, fired) = thousand(FaultPlan::default(), std::slice::from_ref(&window));
+        assert_eq!(fired.times(FaultKind::Clog), 100);
         let before = |t: u64| found.iter().filter(|(at, _)| *at < t).count();
         assert_eq!((found.len(), before(200 * MS) - before(101 * MS)), (1000, 0));
-        let (found, fired) = thousand(Weather::default().with(Kind::Overflow, 500), &[window]);
-        assert_eq!((found.len(), fired.times(Kind::Overflow)), (1000 - 98, 98), "of a hundred that wait two fit");
+        let (found, fired) = thousand(FaultPlan::default().with(FaultKind::Overflow, 500), &[window]);
+        assert_eq!((found.len(), fired.times(FaultKind::Overflow)), (1000 - 98, 98), "of a hundred that wait two fit");
     }
 
     #[test]
     fn what_is_cut_is_counted_and_a_healed_network_is_calm() {
-        let window = Window { kind: Kind::Isolate, from: 0, until: u64::MAX, pair: [1, 0], part: vec![false; 2] };
-        let (found, fired) = thousand(Weather::default(), std::slice::from_ref(&window));
-        assert_eq!((found.len(), fired.times(Kind::Isolate)), (0, 1000));
-        let mut network = Network::new(1, 2, &Weather::default().with(Kind::Loss, 1000), &[window], 50 * MS);
+        let window = Window { kind: FaultKind::Isolate, from: 0, until: u64::MAX, pair: [1, 0], part: vec![false; 2] };
+        let (found, fired) = thousand(FaultPlan::default(), std::slice::from_ref(&window));
+        assert_eq!((found.len(), fired.times(FaultKind::Isolate)), (0, 1000));
+        let mut network = Network::new(1, 2, &FaultPlan::default().with(FaultKind::Loss, 1000), &[window], 50 * MS);
         network.heal();
         let mut arrived = 0;
         network.send(0, 0, 1, &mut vec![1], &mut Fired::default(), |_, _| arrived += 1);

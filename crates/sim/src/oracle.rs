@@ -11,13 +11,13 @@ mod model;
 
 pub use bound::Bound;
 
+use crate::injected_bug::{Bug, injected};
 use crate::liveness::terminates;
-use crate::planted::{Bug, planted};
 use crate::task::is_true;
 use heardof_core::describe::{Described, describe};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::transfer::of_outputs;
-use heardof_core::ir::{Kind, Speaks};
+use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds, State};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
@@ -103,14 +103,14 @@ impl<P: Process> std::fmt::Debug for Oracle<P> {
 
 impl<P: Described> Default for Oracle<P> {
     fn default() -> Oracle<P> {
-        let of = |wanted: Kind| Spec::<P>::of(&|kind| *kind == wanted);
+        let of = |wanted: SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
         let may_block = |k| P::Rounds::visit(k, &mut Default::default(), MayBlock);
-        let (properties, safety, enforces) = (of(Kind::Property), of(Kind::Safety), (0..P::Rounds::len()).all(may_block));
-        let liveness = Spec::of(&|kind| matches!(kind, Kind::Liveness { .. }));
-        let stages = Spec::<P>::of(&|kind| matches!(kind, Kind::Progress { .. }));
-        let stage = |most: usize, spec: &Spec<P>| if let Kind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };
+        let (properties, safety, enforces) = (of(SpecKind::Property), of(SpecKind::Safety), (0..P::Rounds::len()).all(may_block));
+        let liveness = Spec::of(&|kind| matches!(kind, SpecKind::Liveness { .. }));
+        let stages = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Progress { .. }));
+        let stage = |most: usize, spec: &Spec<P>| if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
-        let mut told = of(Kind::Property);
+        let mut told = of(SpecKind::Property);
         // A text that cannot be read is refused by whoever registers it.
         let of_outputs = describe::<P>().map_or_else(|_| vec![], |algorithm| of_outputs(&algorithm));
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
@@ -122,7 +122,7 @@ impl<P: Specified> Oracle<P> {
     /// Judges the recordings of all processes; `inputs` are what they would have proposed, if they ever had. `alive` are those who survive.
     pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
         let mut found = self.replay(inputs, parameters, recordings, alive, !self.enforces);
-        if found.broken.is_empty() || planted(Bug::CrashedCompared) {
+        if found.broken.is_empty() || injected(Bug::CrashedCompared) {
             return found;
         }
         // What is enforced holds, and need not be looked at in millions of rounds; unless something is wrong, and there may be an excuse.

@@ -1,7 +1,7 @@
 //! What one run is: everything follows from it, again and again.
 
 use crate::chance::Chance;
-use crate::faults::{Kind, MS, OF_DISKS, Weather};
+use crate::faults::{FaultKind, FaultPlan, MS, OF_DISKS};
 use std::fmt;
 
 /// One run. Two runs of the same plan are the same.
@@ -18,7 +18,7 @@ pub struct Plan {
     /// Every process has a disk and comes back from crashes; if not, nothing is durable and whoever crashes stays away.
     pub durable: bool,
     /// What goes wrong.
-    pub weather: Weather,
+    pub weather: FaultPlan,
     /// How long it does, in nanoseconds of virtual time. Then everything is healed.
     pub stormy: u64,
     /// How long a process waits that sees somebody in the next round, in nanoseconds.
@@ -42,7 +42,7 @@ pub struct Swarm {
     /// How many instances; fewer in large systems, so that what all hear of all has room.
     pub slots: u64,
     /// The faults that there may be.
-    pub allowed: Vec<Kind>,
+    pub allowed: Vec<FaultKind>,
     /// Whether what is assumed of the network takes waiting for the deadline of every round.
     pub synchronous: bool,
 }
@@ -55,7 +55,7 @@ impl Default for Swarm {
         // Seldom many: seven processes send fourteen messages for two of three.
         let often = [(1, 1), (2, 3), (3, 17), (4, 7), (5, 3), (7, 1)];
         let sizes = often.into_iter().flat_map(|(n, times)| std::iter::repeat_n(n, times)).collect();
-        Swarm { sizes, slots: 20, allowed: Kind::ALL.to_vec(), synchronous: false }
+        Swarm { sizes, slots: 20, allowed: FaultKind::ALL.to_vec(), synchronous: false }
     }
 }
 
@@ -65,17 +65,17 @@ impl Swarm {
     pub fn plan(&self, seed: u64) -> Plan {
         let mut chance = Chance::of(seed, 5000);
         let n = *chance.of_these(&self.sizes);
-        let mut weather = Weather::swarm(&mut chance, &self.allowed);
+        let mut weather = FaultPlan::swarm(&mut chance, &self.allowed);
         let (hostile, lossy) = (chance.permille(800), chance.permille(700));
-        if hostile && lossy && self.allowed.contains(&Kind::Loss) {
-            weather = weather.with(Kind::Loss, chance.between(200, 600) as u32);
+        if hostile && lossy && self.allowed.contains(&FaultKind::Loss) {
+            weather = weather.with(FaultKind::Loss, chance.between(200, 600) as u32);
         }
         let durable = chance.permille(700);
         if !durable {
             weather = OF_DISKS.into_iter().fold(weather, |weather, kind| weather.with(kind, 0));
-        } else if weather.kinds().any(|kind| OF_DISKS.contains(&kind)) && self.allowed.contains(&Kind::Restart) {
+        } else if weather.kinds().any(|kind| OF_DISKS.contains(&kind)) && self.allowed.contains(&FaultKind::Restart) {
             // What happens to a disk shows when its process comes back.
-            weather = weather.with(Kind::Restart, chance.between(200, 600) as u32);
+            weather = weather.with(FaultKind::Restart, chance.between(200, 600) as u32);
         }
         // Messages take up to a millisecond, and so do disks: whoever has the shortest time-out has to learn it.
         // Where synchrony is assumed a round has time for two writes and two messages from the start, and processes are quick.
@@ -83,7 +83,7 @@ impl Swarm {
         let turns = if self.synchronous { [10, 10, 10, 20] } else { [if durable { 4 } else { 2 }, 2, 4, 20] };
         if timeout < MS {
             // No time-out can make up for timers a hundred times as coarse.
-            weather = weather.with(Kind::Coalesce, 0);
+            weather = weather.with(FaultKind::Coalesce, 0);
         }
         let grace = if self.synchronous { timeout } else { *chance.of_these(&[0, timeout / 4]) };
         let stormy = chance.between(12, 36) * timeout.max(5 * MS);
@@ -119,7 +119,7 @@ mod tests {
     fn half_of_the_plans_are_hostile_and_lossy() {
         let swarm = Swarm::default();
         let plans: Vec<Plan> = (0..3000).map(|seed| swarm.plan(seed)).collect();
-        let bad = plans.iter().filter(|p| p.hostile && p.weather.share(Kind::Loss) >= 200).count();
+        let bad = plans.iter().filter(|p| p.hostile && p.weather.share(FaultKind::Loss) >= 200).count();
         assert!(bad > 1500, "{bad}");
         assert!(swarm.sizes.iter().all(|n| plans.iter().any(|p| p.n == *n)));
         assert_eq!(plans[17], swarm.plan(17));

@@ -7,9 +7,9 @@ pub use crate::task::Task;
 
 use crate::agenda::Agenda;
 use crate::chance::Chance;
-use crate::faults::{Fired, Kind, MS, Window, windows};
+use crate::faults::{FaultKind, Fired, MS, Window, windows};
 use crate::liveness::{endless, obliged};
-use crate::machine::{Back, Doom, Life, Machine, Member, member};
+use crate::machine::{Back, Crash, Life, Machine, Member, member};
 use crate::network::Network;
 use crate::oracle::{Findings, Oracle, Recording};
 use crate::plan::Plan;
@@ -85,18 +85,18 @@ enum Event {
     Propose(u64, u64),
     /// A write ends, of a process that had crashed so often when it began.
     Written(u64),
-    Crash(Doom),
+    Crash(Crash),
     Back,
 }
 
 /// Runs a plan.
 pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
     let members = (0..plan.n).map(|k| member(plan, task, k)).collect();
-    let judge = |slot: usize, recordings: &[Recording], alive: &[bool]| {
-        let mut findings = oracle.judge(&task.inputs[slot], &task.parameters, recordings, alive);
+    let judge = |instance: usize, recordings: &[Recording], alive: &[bool]| {
+        let mut findings = oracle.judge(&task.inputs[instance], &task.parameters, recordings, alive);
         // One instance of each run: it is executed once more.
-        let whole = slot == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
-        findings.bound = whole.then(|| oracle.bound(&task.inputs[slot], &task.parameters, recordings));
+        let whole = instance == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
+        findings.bound = whole.then(|| oracle.bound(&task.inputs[instance], &task.parameters, recordings));
         findings
     };
     let outcome = run_members(plan, members, endless::<P>(), &|alive| obliged::<P>(alive, &task.parameters), &judge);
@@ -108,8 +108,8 @@ pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Out
 pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
     let members = (0..plan.n).map(|k| member(plan, task, k)).collect();
     let kept = RefCell::new(vec![]);
-    let keep = |slot: usize, recordings: &[Recording], _: &[bool]| {
-        if slot == instance {
+    let keep = |judged: usize, recordings: &[Recording], _: &[bool]| {
+        if judged == instance {
             kept.replace(recordings.to_vec());
         }
         Findings::default()
@@ -194,9 +194,9 @@ impl<'a> World<'a> {
                 self.agenda.put(at, p, Event::Jump);
             }
             let mut chance = Chance::of(plan.seed, 7000 + p as u64);
-            if chance.permille(plan.weather.share(Kind::Crash)) {
+            if chance.permille(plan.weather.share(FaultKind::Crash)) {
                 let (at, frames) = (self.moment(&mut chance, p), how_far(&mut chance));
-                self.agenda.put(at, p, Event::Crash(Doom { frames, back: None }));
+                self.agenda.put(at, p, Event::Crash(Crash { frames, back: None }));
             }
         }
         if plan.durable {
@@ -214,28 +214,28 @@ impl<'a> World<'a> {
     /// Crashes of which processes come back.
     fn schedule_restarts(&mut self) {
         let plan = self.plan;
-        let crash = |world: &mut Self, kind: Kind, chance: &mut Chance, p: usize, at: u64, away: u64| {
+        let crash = |world: &mut Self, kind: FaultKind, chance: &mut Chance, p: usize, at: u64, away: u64| {
             world.outcome.fired.count(kind);
             let (frames, back) = (how_far(chance), Some(1 + chance.below(away)));
-            world.agenda.put(at, p, Event::Crash(Doom { frames, back }));
+            world.agenda.put(at, p, Event::Crash(Crash { frames, back }));
         };
         for p in 0..plan.n {
             let mut chance = Chance::of(plan.seed, 7500 + p as u64);
-            while chance.permille(plan.weather.share(Kind::Restart)) {
+            while chance.permille(plan.weather.share(FaultKind::Restart)) {
                 let at = self.moment(&mut chance, p);
-                crash(self, Kind::Restart, &mut chance, p, at, 10 * plan.timeout);
+                crash(self, FaultKind::Restart, &mut chance, p, at, 10 * plan.timeout);
             }
         }
         let mut chance = Chance::of(plan.seed, 7900);
-        if chance.permille(plan.weather.share(Kind::Blackout)) {
+        if chance.permille(plan.weather.share(FaultKind::Blackout)) {
             let at = self.moment(&mut chance, 0);
-            (0..plan.n).for_each(|p| crash(self, Kind::Blackout, &mut chance, p, at, 4 * plan.timeout));
+            (0..plan.n).for_each(|p| crash(self, FaultKind::Blackout, &mut chance, p, at, 4 * plan.timeout));
         }
-        let storms: Vec<Window> = self.windows.iter().filter(|w| w.kind == Kind::RestartStorm).cloned().collect();
+        let storms: Vec<Window> = self.windows.iter().filter(|w| w.kind == FaultKind::RestartStorm).cloned().collect();
         for storm in storms {
             let mut at = storm.from;
             while at < storm.until {
-                crash(self, Kind::RestartStorm, &mut chance, storm.pair[0], at, plan.timeout);
+                crash(self, FaultKind::RestartStorm, &mut chance, storm.pair[0], at, plan.timeout);
                 at += chance.between(plan.timeout, 4 * plan.timeout);
             }
         }
@@ -267,7 +267,7 @@ impl<'a> World<'a> {
         self.network.heal();
         for p in 0..self.plan.n {
             let machine = &mut self.machines[p];
-            (machine.busy, machine.doom) = (0, None);
+            (machine.busy, machine.crash) = (0, None);
             machine.clock.heal(self.now);
             machine.disk.iter_mut().for_each(|disk| disk.heal());
             self.agenda.put(self.now, p, Event::Propose(0, self.plan.slots));
@@ -320,7 +320,7 @@ impl<'a> World<'a> {
         let (waits, mut acts) = (self.waits(p), false);
         for event in events.drain(..) {
             match (self.machines[p].life, event) {
-                (Life::Up, Event::Crash(doom)) => self.machines[p].doom = Some(doom),
+                (Life::Up, Event::Crash(crash)) => self.machines[p].crash = Some(crash),
                 (Life::Up, event) => match waits {
                     Some(until) => self.postpone(until, p, event),
                     None => acts |= self.handle(p, event),
@@ -368,8 +368,8 @@ impl<'a> World<'a> {
                 machine.member.propose(now, first..end);
                 4
             }
-            Event::Written(_) if self.is_in(p, Kind::DiskFull) => {
-                self.outcome.fired.count(Kind::DiskFull);
+            Event::Written(_) if self.is_in(p, FaultKind::DiskFull) => {
+                self.outcome.fired.count(FaultKind::DiskFull);
                 self.postpone(self.now + FULL, p, event);
                 return false;
             }
@@ -390,7 +390,7 @@ impl<'a> World<'a> {
         self.machines[p].crash(back.is_some(), &mut self.outcome.fired);
         self.log(6 + (p as u64) * (1 << 40));
         match back {
-            None => self.outcome.fired.count(Kind::Crash),
+            None => self.outcome.fired.count(FaultKind::Crash),
             Some(after) => {
                 self.agenda.put(self.now + after, p, Event::Back);
             }
@@ -422,48 +422,48 @@ impl<'a> World<'a> {
         if self.machines[p].life != Life::Up {
             return None;
         }
-        if let Some(window) = self.windows.iter().find(|w| w.is_of(Kind::Pause, p, self.now)) {
-            self.outcome.fired.count(Kind::Pause);
+        if let Some(window) = self.windows.iter().find(|w| w.is_of(FaultKind::Pause, p, self.now)) {
+            self.outcome.fired.count(FaultKind::Pause);
             return Some(window.until);
         }
         if self.machines[p].busy > self.now {
             return Some(self.machines[p].busy);
         }
-        if self.is_in(p, Kind::Slow) {
-            self.outcome.fired.count(Kind::Slow);
+        if self.is_in(p, FaultKind::Slow) {
+            self.outcome.fired.count(FaultKind::Slow);
             self.machines[p].busy = self.now + self.slowness.below(self.plan.timeout.max(3 * MS));
         }
         None
     }
 
     /// Whether a process is in a window of this kind.
-    fn is_in(&self, p: usize, kind: Kind) -> bool {
+    fn is_in(&self, p: usize, kind: FaultKind) -> bool {
         self.windows.iter().any(|w| w.is_of(kind, p, self.now))
     }
 
     /// Takes what a node has to tell, what it sends, and when it wants to be woken. Whoever is doomed gets no further than that.
     fn drain(&mut self, p: usize) {
-        let doom = self.machines[p].doom.take();
-        if let Some(Doom { frames: None, back: back @ Some(_) }) = doom {
+        let crash = self.machines[p].crash.take();
+        if let Some(Crash { frames: None, back: back @ Some(_) }) = crash {
             return self.crash(p, back);
         }
         let (mut digest, keeps) = (self.outcome.log, self.outcome.forgot.is_none());
         let alarms = &mut self.outcome.alarms;
-        let alarm = |slot, alarm| alarms.push((Pid::new(p), slot, alarm));
+        let alarm = |instance, alarm| alarms.push((Pid::new(p), instance, alarm));
         if self.machines[p].outputs(keeps, &mut |what| digest = mixed(digest, what), alarm) {
             self.news = self.news.max(self.now);
         }
         self.outcome.log = digest;
         // Who stays away is judged by all that it went through: its application may have been told a decision in this very event.
-        if let Some(Doom { frames: None, back }) = doom {
+        if let Some(Crash { frames: None, back }) = crash {
             return self.crash(p, back);
         }
         if self.machines[p].disk.as_mut().is_some_and(|disk| disk.begin()) {
             let at = self.now + self.latency(p);
             self.agenda.put(at, p, Event::Written(self.machines[p].crashes));
         }
-        self.send(p, doom.and_then(|doom| doom.frames).unwrap_or(u64::MAX));
-        if let Some(Doom { back, .. }) = doom {
+        self.send(p, crash.and_then(|crash| crash.frames).unwrap_or(u64::MAX));
+        if let Some(Crash { back, .. }) = crash {
             return self.crash(p, back);
         }
         let machine = &mut self.machines[p];
@@ -491,9 +491,9 @@ impl<'a> World<'a> {
 
     /// How long a write takes.
     fn latency(&mut self, p: usize) -> u64 {
-        let slow = self.is_in(p, Kind::SlowDisk);
+        let slow = self.is_in(p, FaultKind::SlowDisk);
         if slow {
-            self.outcome.fired.count(Kind::SlowDisk);
+            self.outcome.fired.count(FaultKind::SlowDisk);
         }
         self.disks.between(MS / 20, if slow { 10 * self.plan.timeout } else { MS })
     }
@@ -507,13 +507,13 @@ impl<'a> World<'a> {
             self.outcome.excuse = Some(format!("the disk of {p} forgot what it had promised to keep"));
         }
         self.outcome.alive = self.alive();
-        for slot in 0..self.plan.slots as usize {
-            let recordings: Vec<Recording> = self.machines.iter_mut().map(|m| std::mem::take(&mut m.recordings[slot])).collect();
-            self.outcome.findings.push(judge(slot, &recordings, &self.outcome.alive));
+        for instance in 0..self.plan.slots as usize {
+            let recordings: Vec<Recording> = self.machines.iter_mut().map(|m| std::mem::take(&mut m.recordings[instance])).collect();
+            self.outcome.findings.push(judge(instance, &recordings, &self.outcome.alive));
         }
         for (p, machine) in self.machines.iter().enumerate() {
             let open = machine.member.decided().iter().enumerate().filter(|(_, decided)| machine.life != Life::Gone && !**decided);
-            self.outcome.undecided.extend(open.map(|(slot, _)| (Pid::new(p), slot as u64)));
+            self.outcome.undecided.extend(open.map(|(instance, _)| (Pid::new(p), instance as u64)));
         }
         self.outcome
     }

@@ -11,10 +11,10 @@ use crate::ticket;
 use heardof_algorithms::published::LastVotingDeafFollowers;
 use heardof_core::describe::Described;
 use heardof_core::program::TextProcess;
-use heardof_sim::{Choices, Failure, Kind, Plan, Swarm, What, campaign};
+use heardof_sim::{Choices, Failure, FaultKind, Plan, Swarm, What, campaign};
 
 /// How runs with these faults fail, in the order of [`What`].
-fn fails<P: Described>(allowed: &[Kind]) -> Vec<What> {
+fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
     let swarm = Swarm { allowed: allowed.to_vec(), ..Swarm::default() };
     let tally =
         program::<P>().in_force(|| campaign(&swarm, &Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text(), 0..200, 1, &|_| true));
@@ -25,7 +25,7 @@ fn fails<P: Described>(allowed: &[Kind]) -> Vec<What> {
 
 #[test]
 fn who_is_gone_is_no_counterexample() {
-    for faults in [&[Kind::Crash][..], &[Kind::Loss], &[Kind::Crash, Kind::Restart, Kind::Loss]] {
+    for faults in [&[FaultKind::Crash][..], &[FaultKind::Loss], &[FaultKind::Crash, FaultKind::Restart, FaultKind::Loss]] {
         assert_eq!(fails::<after_one::AfterOne>(faults), [], "after one round, {faults:?}");
         assert_eq!(fails::<kernel::Kernel>(faults), [], "the kernel, {faults:?}");
         assert_eq!(fails::<in_step::InStep>(faults), [], "in step, {faults:?}");
@@ -34,18 +34,18 @@ fn who_is_gone_is_no_counterexample() {
 
 #[test]
 fn a_text_without_termination_promises_no_decision() {
-    assert_eq!(fails::<may_stay_silent::MayStaySilent>(&[Kind::Loss]), []);
+    assert_eq!(fails::<may_stay_silent::MayStaySilent>(&[FaultKind::Loss]), []);
 }
 
 #[test]
 fn who_is_left_by_those_that_halted_is_undecided() {
-    assert_eq!(fails::<l1_halted_leaves_too_few::L1HaltedLeavesTooFew>(&[Kind::Loss]), [What::Undecided]);
+    assert_eq!(fails::<l1_halted_leaves_too_few::L1HaltedLeavesTooFew>(&[FaultKind::Loss]), [What::Undecided]);
 }
 
 /// Outputs that are not the same for all are not passed on, though the text does not forbid it.
 #[test]
 fn each_process_draws_its_own_ticket() {
-    assert_eq!(fails::<ticket::Ticket>(&[Kind::Loss]), []);
+    assert_eq!(fails::<ticket::Ticket>(&[FaultKind::Loss]), []);
 }
 
 /// The liveness predicate that was published for LastVoting lets followers be deaf: whoever has not decided misses the bound.
@@ -60,7 +60,7 @@ fn a_bound_that_does_not_hold_is_missed() {
 
 #[test]
 fn an_instance_that_has_halted_does_not_start_again() {
-    assert_eq!(fails::<crate::halts_undecided::HaltsUndecided>(&[Kind::Loss, Kind::Restart]), []);
+    assert_eq!(fails::<crate::halts_undecided::HaltsUndecided>(&[FaultKind::Loss, FaultKind::Restart]), []);
 }
 
 #[test]
@@ -71,5 +71,5 @@ fn sizes_without_admissible_inputs_are_left_out() {
 
 #[test]
 fn a_property_without_a_result_does_not_hold() {
-    assert_eq!(fails::<crate::undefined_claim::UndefinedClaim>(&[Kind::Loss]), [What::Property]);
+    assert_eq!(fails::<crate::undefined_claim::UndefinedClaim>(&[FaultKind::Loss]), [What::Property]);
 }

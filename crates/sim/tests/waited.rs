@@ -4,11 +4,11 @@ use crate::programs::program;
 use heardof_algorithms::{PbftNormal, SlotVoting, UniformVoting, Ute};
 use heardof_core::describe::Described;
 use heardof_core::program::TextProcess;
-use heardof_sim::{Choices, Kind, Plan, Weather, judged};
+use heardof_sim::{Choices, FaultKind, FaultPlan, Plan, judged};
 
 /// Runs a plan with these shares of faults, in thousandths.
-fn ends<P: Described>(faults: &[(Kind, u32)], plan: Plan) {
-    let weather = faults.iter().fold(Weather::default(), |weather, (kind, share)| weather.with(*kind, *share));
+fn ends<P: Described>(faults: &[(FaultKind, u32)], plan: Plan) {
+    let weather = faults.iter().fold(FaultPlan::default(), |weather, (kind, share)| weather.with(*kind, *share));
     program::<P>().in_force(|| {
         let judged = judged::<TextProcess>(Plan { weather, ..plan }, &Choices::all(&[2, 3, 7], 3), &Default::default());
         assert!(judged.failures.is_empty(), "{}: {:?}", judged.plan, judged.failures);
@@ -23,7 +23,7 @@ fn plan(seed: u64, n: usize, slots: u64) -> Plan {
         slots,
         hostile: true,
         durable: true,
-        weather: Weather::default(),
+        weather: FaultPlan::default(),
         stormy: 123_750_000,
         grace: 0,
         timeout: 10_000_000,
@@ -41,20 +41,20 @@ fn two_who_begin_each_phase_a_time_out_apart() {
 #[test]
 fn one_that_misses_a_message_of_somebody_who_has_finished() {
     let plan = Plan { stormy: 69_375_000, timeout: 500_000, burst: 17, turn: 125_000, ..plan(196, 7, 35) };
-    ends::<Ute<u64>>(&[(Kind::Loss, 273)], plan);
+    ends::<Ute<u64>>(&[(FaultKind::Loss, 273)], plan);
 }
 
 #[test]
 fn five_who_need_the_messages_of_two_that_have_decided() {
     let plan = Plan { hostile: false, stormy: 180_000_000, timeout: 5_000_000, burst: 6, turn: 250_000, ..plan(284, 7, 20) };
-    ends::<PbftNormal<u64>>(&[(Kind::Loss, 369), (Kind::Drift, 825), (Kind::SyncError, 9)], plan);
+    ends::<PbftNormal<u64>>(&[(FaultKind::Loss, 369), (FaultKind::Drift, 825), (FaultKind::SyncError, 9)], plan);
 }
 
 #[test]
 fn some_who_never_heard_the_sender() {
     let plan =
         Plan { hostile: false, durable: false, stormy: 650_000_000, timeout: 50_000_000, burst: 6, turn: 2_500_000, ..plan(695, 7, 2) };
-    ends::<PbftNormal<u64>>(&[(Kind::Loss, 671), (Kind::Pause, 397), (Kind::Drift, 225), (Kind::Coalesce, 836)], plan);
+    ends::<PbftNormal<u64>>(&[(FaultKind::Loss, 671), (FaultKind::Pause, 397), (FaultKind::Drift, 225), (FaultKind::Coalesce, 836)], plan);
 }
 
 /// A storm that is over after a thousand events, while somebody is to be paused, with a write under way, for far longer than others wait for news.
@@ -62,6 +62,6 @@ fn some_who_never_heard_the_sender() {
 fn one_that_is_paused_when_a_long_storm_is_over() {
     for seed in [22, 25, 26, 55] {
         let plan = Plan { stormy: 1_200_000_000, timeout: 500_000, turn: 125_000, remembers: 60, ..plan(seed, 3, 60) };
-        ends::<UniformVoting<u64>>(&[(Kind::Loss, 500), (Kind::Pause, 400)], plan);
+        ends::<UniformVoting<u64>>(&[(FaultKind::Loss, 500), (FaultKind::Pause, 400)], plan);
     }
 }

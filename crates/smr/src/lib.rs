@@ -14,3 +14,10 @@ pub use heardof_log::{
     snapshot,
 };
 pub use heardof_store::{Resp, Store, resp, store};
+
+#[cfg(feature = "canaries")]
+#[doc(hidden)]
+pub mod planted {
+    pub use heardof_log::injected_bug::{Bug, inject as plant, injected as planted};
+    pub const ALL: [Bug; 12] = *Bug::ALL.first_chunk().expect("no bug was removed");
+}

@@ -3,7 +3,7 @@
 
 use crate::errors::Errors;
 use crate::lower::builtins;
-use crate::parse::marks::{Kind, Mark};
+use crate::parse::marks::{Mark, MarkKind};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use std::collections::BTreeMap;
@@ -61,16 +61,16 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
     let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
     let found: Vec<&str> = found.iter().map(String::as_str).collect();
     let (fits, wanted) = match mark.kind {
-        Kind::Property => (
+        MarkKind::Property => (
             matches!(found.as_slice(), ["System"] | ["System", "System"]),
             "`(s: &System<Self>)` or `(old: &System<Self>, new: &System<Self>)`",
         ),
-        Kind::Lemma(_) => (matches!(found.as_slice(), ["System", "System"]), "`(old: &System<Self>, new: &System<Self>)`"),
-        Kind::Safety | Kind::Liveness(..) => (
+        MarkKind::Lemma(_) => (matches!(found.as_slice(), ["System", "System"]), "`(old: &System<Self>, new: &System<Self>)`"),
+        MarkKind::Safety | MarkKind::Liveness(..) => (
             matches!(found.as_slice(), ["HeardOf"] | ["System", "HeardOf"] | ["HeardOf", "HeardOf"]),
             "`(ho: &HeardOf<Self>)`, `(s: &System<Self>, ho: &HeardOf<Self>)` or `(before: &HeardOf<Self>, now: &HeardOf<Self>)`",
         ),
-        Kind::Resilience => (matches!(found.as_slice(), ["usize", "&"]), "`(n: usize, q: &Parameters)`"),
+        MarkKind::Resilience => (matches!(found.as_slice(), ["usize", "&"]), "`(n: usize, q: &Parameters)`"),
         _ => (matches!(found.as_slice(), ["System"]), "`(s: &System<Self>)`"),
     };
     if !fits {

@@ -4,7 +4,7 @@ use crate::reads::Reads;
 use crate::space::{Cases, Digits, Space};
 use heardof_core::datum::Bounds;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Function, Node, Speaks, SpecText};
+use heardof_core::ir::{ExprNode, Function, Speaks, SpecText};
 use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::Mailbox;
 use heardof_core::system::SystemData;
@@ -133,7 +133,8 @@ impl<'a> Pair<'a> {
         // state, parameters, process, coordinator, phase, coin, request; then from each process nothing or a message
         // (a coin that native code looks at and the text does not would be a mismatch of `drew`)
         let round = &native.algorithm().rounds[k];
-        let tosses = |f: &Function| f.body.as_ref().is_ok_and(|body| body.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "coin")));
+        let tosses =
+            |f: &Function| f.body.as_ref().is_ok_and(|body| body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin")));
         let coins = if tosses(&round.send) || tosses(&round.update) { 2 } else { 1 };
         let mut space = vec![self.states.len(), self.parameters.len(), self.n, self.n, 2, coins, self.requests.len()];
         let name = &round.name;
@@ -280,7 +281,7 @@ impl<'a> Pair<'a> {
     /// The sets of processes that may not follow the text: the empty one is the last of all.
     fn byzantine(&self) -> &[Set<Pid>] {
         let faults = self.native.algorithm().faults.as_ref().and_then(|f| f.body.as_ref().ok());
-        let any = faults.is_some_and(|body| body.any(&|e| matches!(&e.node, Node::Variant(name, _) if name == "Faults::Byzantine")));
+        let any = faults.is_some_and(|body| body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Byzantine")));
         if any { &self.subsets } else { &self.subsets[self.subsets.len() - 1..] }
     }
 

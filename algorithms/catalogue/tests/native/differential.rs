@@ -17,7 +17,7 @@ use crate::space::{Report, run};
 use heardof_check::{Options, check};
 use heardof_core::Program;
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, Node};
+use heardof_core::ir::{Algorithm, ExprNode};
 use heardof_core::machine::{Compiled, Interpreted, Machine};
 
 /// Cases of one function at one size before random ones are taken.
@@ -127,7 +127,7 @@ fn planted_differences_are_found() {
     fn rename(from: &str, to: &str, f: &mut heardof_core::ir::Function) {
         if let Ok(body) = &mut f.body {
             body.walk_mut(&mut |e| {
-                if let Node::Method(name, ..) = &mut e.node
+                if let ExprNode::Method(name, ..) = &mut e.node
                     && name == from
                 {
                     *name = to.into();

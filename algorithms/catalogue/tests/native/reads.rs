@@ -4,7 +4,7 @@
 //! and neither round, parameters nor kernel. A quantifier over values of a type reads every field that holds such a value, and of the
 //! first states also which values occur in them.
 
-use heardof_core::ir::{Algorithm, Expr, Function, Node};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function};
 use heardof_core::{Datum, Sort};
 use std::collections::BTreeSet;
 
@@ -30,21 +30,21 @@ impl Reads {
         while let Some(f) = waiting.pop() {
             let Ok(body) = &f.body else { continue };
             body.walk(&mut |e: &Expr| {
-                let of_first = |of: &Expr| matches!(&of.node, Node::Method(m, ..) if m == "initially");
+                let of_first = |of: &Expr| matches!(&of.node, ExprNode::Method(m, ..) if m == "initially");
                 match &e.node {
-                    Node::Field(of, name) if of_first(of) => {
+                    ExprNode::Field(of, name) if of_first(of) => {
                         projected += 1;
                         reads.first.insert(name.clone());
                     }
-                    Node::Field(_, name) => {
+                    ExprNode::Field(_, name) => {
                         reads.now.insert(name.clone());
                     }
-                    Node::Method(name, of, _) if of_first(of) && algorithm.function(name).is_some() => {
+                    ExprNode::Method(name, of, _) if of_first(of) && algorithm.function(name).is_some() => {
                         projected += 1;
                         let method = algorithm.function(name).map(|f| Reads::of(algorithm, f)).unwrap_or_default();
                         reads.first.extend(method.now);
                     }
-                    Node::Call(name, _) | Node::Method(name, ..) => {
+                    ExprNode::Call(name, _) | ExprNode::Method(name, ..) => {
                         reads.values.extend(quantified(e));
                         first_states += usize::from(name == "initially");
                         if seen.insert(name.clone()) {
@@ -108,8 +108,8 @@ impl Reads {
 /// The sort of the values that `e` quantifies over, if it does.
 fn quantified(e: &Expr) -> Option<Sort> {
     match &e.node {
-        Node::Method(name, _, args) if name == "exists_value" || name == "forall_value" => match &args.first()?.node {
-            Node::Lambda(l) => l.sorts.first().cloned(),
+        ExprNode::Method(name, _, args) if name == "exists_value" || name == "forall_value" => match &args.first()?.node {
+            ExprNode::Lambda(l) => l.sorts.first().cloned(),
             _ => None,
         },
         _ => None,

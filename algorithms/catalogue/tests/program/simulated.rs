@@ -3,7 +3,7 @@
 use heardof_catalogue::registry;
 use heardof_cli::typed::Campaign;
 use heardof_core::ir;
-use heardof_sim::{Kind, Swarm, Tally, What};
+use heardof_sim::{FaultKind, Swarm, Tally, What};
 use std::process::Command;
 
 fn simulated(name: &str, seeds: u64, threads: usize) -> Tally {
@@ -19,7 +19,7 @@ fn with(name: &str, swarm: Swarm, seeds: u64, threads: usize) -> Tally {
 
 #[test]
 fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
-    let mut silent = Kind::ALL.to_vec();
+    let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
         let tally = simulated(&entry.name, 100, 2);
         let failures: Vec<_> = tally.first.values().map(|(plan, failures)| (plan.seed, failures)).collect();
@@ -28,7 +28,7 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
         assert!(tally.hostile >= 50, "{}: {}", entry.name, tally.hostile);
         silent.retain(|kind| tally.fired.times(*kind) == 0);
         // At least half of what survives decides, if it is to decide at all: a simulation in which nothing happens finds nothing.
-        let terminates = entry.machine.algorithm().specs.iter().any(|spec| spec.kind == ir::Kind::Termination);
+        let terminates = entry.machine.algorithm().specs.iter().any(|spec| spec.kind == ir::SpecKind::Termination);
         assert!(!terminates || tally.excused * 2 < tally.pairs, "{}: {} of {} need not decide", entry.name, tally.excused, tally.pairs);
     }
     assert_eq!(silent, [], "these never fired");

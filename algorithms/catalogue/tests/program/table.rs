@@ -11,7 +11,7 @@
 
 use crate::not_tested::not_tested;
 use heardof_catalogue::registry;
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -147,7 +147,7 @@ fn table() -> String {
         let enforced = words(&entry["enforced"]).into_iter().map(|predicate| format!("{predicate}, by waiting"));
         let assumed = words(&entry["assumed"]).into_iter().map(|predicate| format!("{predicate}, assumed"));
         let predicates: Vec<String> = enforced.chain(assumed).collect();
-        let live = algorithm.specs.iter().any(|spec| matches!(spec.kind, Kind::Progress { .. }));
+        let live = algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Progress { .. }));
         let proved = match (registry.gap(&name), live) {
             (Some(_), _) => "–",
             (None, true) => "safe and live",

@@ -4,7 +4,7 @@
 //! them: moving a function is no change of the algorithm.
 
 use heardof_core::ir::text::{parse_functions, print_function};
-use heardof_core::ir::{Algorithm, Expr, Function, Node, Pos};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pos};
 use std::fmt::Write;
 use std::path::Path;
 
@@ -29,7 +29,7 @@ fn texts_parse_back() {
         for f in algorithm.all_functions() {
             // Sorts are inferred from the whole algorithm and not printed.
             let untold = changed(f, |e| {
-                if let Node::Lambda(l) = &mut e.node {
+                if let ExprNode::Lambda(l) = &mut e.node {
                     l.sorts.clear();
                 }
             });
@@ -46,7 +46,7 @@ fn sorts_are_inferred() {
     for (algorithm, _) in algorithms() {
         for body in algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()) {
             body.walk(&mut |e| {
-                if let Node::Lambda(l) = &e.node {
+                if let ExprNode::Lambda(l) = &e.node {
                     assert_eq!(l.sorts.len(), l.params.len(), "{}, {}: {l:?}", algorithm.name, e.at);
                 }
             });

@@ -4,7 +4,7 @@
 //! satisfy the predicate. Halted processes hear nobody and nobody hears them.
 
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Kind, Node, Speaks};
+use heardof_core::ir::{Algorithm, ExprNode, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Moment, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Mailbox, Outbox, Phase, Pid, Program, Progress, Set};
@@ -98,7 +98,7 @@ impl Enforced<'_> {
     /// The safety predicates; all of them over heard-of sets alone.
     fn predicates(&self) -> impl Iterator<Item = (usize, &str)> {
         let specs = self.machine.algorithm().specs.iter().enumerate();
-        specs.filter(|(_, spec)| spec.kind == Kind::Safety).map(|(k, spec)| {
+        specs.filter(|(_, spec)| spec.kind == SpecKind::Safety).map(|(k, spec)| {
             assert_eq!(spec.speaks, Speaks::Heard, "{}", spec.name);
             (k, spec.name.as_str())
         })
@@ -147,7 +147,7 @@ fn unblocked(machine: &dyn Machine) -> Interpreted {
     let mut text: Algorithm = machine.algorithm().clone();
     for body in text.rounds.iter_mut().filter_map(|r| r.ready.as_mut()?.body.as_mut().ok()) {
         body.walk_mut(&mut |e| {
-            if let Node::Variant(name, _) = &mut e.node
+            if let ExprNode::Variant(name, _) = &mut e.node
                 && name == "Progress::Block"
             {
                 *name = "Progress::Deadline".into();

@@ -5,7 +5,7 @@
 use heardof_catalogue::registry;
 use heardof_core::ir::explain::{Place, explain, explain_expr};
 use heardof_core::ir::text::parse_expr;
-use heardof_core::ir::{Algorithm, Boundary, Function, Kind, Speaks, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, Function, Speaks, SpecKind, SpecText};
 use std::path::Path;
 
 fn algorithm(name: &str) -> Algorithm {
@@ -53,12 +53,12 @@ fn check(place: Place<'_>, table: &str) {
     }
 }
 
-fn spec(kind: Kind, params: &[&str]) -> SpecText {
+fn spec(kind: SpecKind, params: &[&str]) -> SpecText {
     let body = parse_expr("true").expect("it parses");
     let function = Function { name: "f".into(), params: params.iter().map(|p| p.to_string()).collect(), body: Ok(body) };
     let speaks = match (&kind, params.len()) {
-        (Kind::Resilience, _) => Speaks::Size,
-        (Kind::Safety, _) => Speaks::Heard,
+        (SpecKind::Resilience, _) => Speaks::Size,
+        (SpecKind::Safety, _) => Speaks::Heard,
         (_, 1) => Speaks::State,
         _ => Speaks::Step,
     };
@@ -92,9 +92,9 @@ fn formulas_over_states() {
         (match o (arm (pv None ()) true) (arm (pv Some ((0 v))) (op > v 1))) ⟼ if o = ⊥ then true else if o ≠ ⊥ then o > 1
         (block (let c (method coordinator s)) (field (index s c) ready)) ⟼ ready_Coord(φ)
     ";
-    check(Place::Spec(&spec(Kind::Invariant(Boundary::Phase), &["s"])), table);
+    check(Place::Spec(&spec(SpecKind::Invariant(Boundary::Phase), &["s"])), table);
     let table = "(op == (field (index new i) x) (field (index old i) x)) ⟼ x_i′ = x_i";
-    check(Place::Spec(&spec(Kind::Property, &["old", "new"])), table);
+    check(Place::Spec(&spec(SpecKind::Property, &["old", "new"])), table);
 }
 
 #[test]
@@ -110,9 +110,9 @@ fn formulas_over_heard_of_sets() {
         (method len (method difference (method of ho p) (method safe ho p))) ⟼ |HO(p) ∖ SHO(p)|
         (op == (method coin ho p) true) ⟼ coin_p = true
     ";
-    check(Place::Spec(&spec(Kind::Safety, &["ho"])), table);
+    check(Place::Spec(&spec(SpecKind::Safety, &["ho"])), table);
     check(
-        Place::Spec(&spec(Kind::Resilience, &["n", "q"])),
+        Place::Spec(&spec(SpecKind::Resilience, &["n", "q"])),
         "(op >= (op * 2 (field q e)) (op + n (op * 2 (field q alpha)))) ⟼ e ≥ (n + 2α)/2",
     );
 }

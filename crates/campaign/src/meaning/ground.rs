@@ -1,7 +1,7 @@
 //! Formulas on finite models: quantifiers range over small domains, symbols are tables.
 
 use heardof_core::Datum;
-use heardof_prove::term::{Fun, Node, Sort, Term, Terms, Var};
+use heardof_prove::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers go so far beyond n.
@@ -75,7 +75,7 @@ impl Model {
     /// Whether a formula holds, or the instance for process `i` if it is about all processes.
     pub fn holds_for(&self, terms: &Terms, t: Term, i: usize) -> Option<bool> {
         match terms.node(t) {
-            Node::Forall(variables, body) if terms.variable_sort(variables[0]) == Sort::Process => {
+            TermNode::Forall(variables, body) if terms.variable_sort(variables[0]) == Sort::Process => {
                 let mut bound = vec![(variables[0], Val::One(i as i64))];
                 self.quantified(terms, &variables[1..], *body, true, &mut bound)
             }
@@ -115,10 +115,10 @@ impl Model {
     fn value(&self, terms: &Terms, t: Term, bound: &mut Vec<(Var, Val)>) -> Option<Val> {
         let truth = |holds: bool| Val::One(i64::from(holds));
         Some(match terms.node(t) {
-            Node::Bool(value) => truth(*value),
-            Node::Int(k) => Val::One(*k),
-            Node::Var(v) => bound.iter().rev().find(|(w, _)| w == v)?.1.clone(),
-            Node::App(fun, arguments) => {
+            TermNode::Bool(value) => truth(*value),
+            TermNode::Int(k) => Val::One(*k),
+            TermNode::Var(v) => bound.iter().rev().find(|(w, _)| w == v)?.1.clone(),
+            TermNode::App(fun, arguments) => {
                 let at = arguments.iter().map(|a| self.number(terms, *a, bound)).collect::<Option<Vec<i64>>>()?;
                 match self.tables.get(fun).and_then(|table| table.get(&at)) {
                     Some(value) => value.clone(),
@@ -127,26 +127,26 @@ impl Model {
                     None => return None,
                 }
             }
-            Node::Not(a) => truth(!self.truth(terms, *a, bound)?),
-            Node::And(list) => truth(!self.find(terms, list, false, bound)?),
-            Node::Or(list) => truth(self.find(terms, list, true, bound)?),
-            Node::Ite(c, a, b) => {
+            TermNode::Not(a) => truth(!self.truth(terms, *a, bound)?),
+            TermNode::And(list) => truth(!self.find(terms, list, false, bound)?),
+            TermNode::Or(list) => truth(self.find(terms, list, true, bound)?),
+            TermNode::Ite(c, a, b) => {
                 let taken = if self.truth(terms, *c, bound)? { a } else { b };
                 self.value(terms, *taken, bound)?
             }
-            Node::Eq(a, b) => truth(self.number(terms, *a, bound)? == self.number(terms, *b, bound)?),
-            Node::Le(a, b) => truth(self.number(terms, *a, bound)? <= self.number(terms, *b, bound)?),
-            Node::Lt(a, b) => truth(self.number(terms, *a, bound)? < self.number(terms, *b, bound)?),
-            Node::Add(list) => Val::One(list.iter().try_fold(0i64, |sum, a| sum.checked_add(self.number(terms, *a, bound)?))?),
-            Node::Mul(k, a) => Val::One(k.checked_mul(self.number(terms, *a, bound)?)?),
-            Node::Forall(variables, body) => truth(self.quantified(terms, variables, *body, true, bound)?),
-            Node::Exists(variables, body) => truth(self.quantified(terms, variables, *body, false, bound)?),
-            Node::Member(e, set) => {
+            TermNode::Eq(a, b) => truth(self.number(terms, *a, bound)? == self.number(terms, *b, bound)?),
+            TermNode::Le(a, b) => truth(self.number(terms, *a, bound)? <= self.number(terms, *b, bound)?),
+            TermNode::Lt(a, b) => truth(self.number(terms, *a, bound)? < self.number(terms, *b, bound)?),
+            TermNode::Add(list) => Val::One(list.iter().try_fold(0i64, |sum, a| sum.checked_add(self.number(terms, *a, bound)?))?),
+            TermNode::Mul(k, a) => Val::One(k.checked_mul(self.number(terms, *a, bound)?)?),
+            TermNode::Forall(variables, body) => truth(self.quantified(terms, variables, *body, true, bound)?),
+            TermNode::Exists(variables, body) => truth(self.quantified(terms, variables, *body, false, bound)?),
+            TermNode::Member(e, set) => {
                 let e = self.number(terms, *e, bound)?;
                 truth(self.set(terms, *set, bound)?.contains(&e))
             }
-            Node::Card(set) => Val::One(self.set(terms, *set, bound)?.len() as i64),
-            Node::Comprehension(variable, body) => {
+            TermNode::Card(set) => Val::One(self.set(terms, *set, bound)?.len() as i64),
+            TermNode::Comprehension(variable, body) => {
                 let mut set = BTreeSet::new();
                 for value in self.domain(terms.variable_sort(*variable))? {
                     bound.push((*variable, value.clone()));

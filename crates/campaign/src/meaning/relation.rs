@@ -8,7 +8,7 @@ use crate::dice::Dice;
 use heardof_core::{Datum, Machine};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::origin::Origin;
-use heardof_prove::term::{Fun, Node, Term, Terms, Var};
+use heardof_prove::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Choices of aggregates that are looked at for one process.
@@ -31,9 +31,9 @@ fn equations(terms: &Terms, t: Term, process: Option<Var>, seen: &mut BTreeSet<T
     if !seen.insert(t) {
         return;
     }
-    if let Node::Eq(a, b) = terms.node(t) {
+    if let TermNode::Eq(a, b) = terms.node(t) {
         for (symbol, other) in [(a, b), (b, a)] {
-            if let Node::App(fun, _) = terms.node(*symbol) {
+            if let TermNode::App(fun, _) = terms.node(*symbol) {
                 out.entry(*fun).or_default().push((process, *other));
             }
         }
@@ -60,7 +60,7 @@ impl<'a> Relation<'a> {
         let mut equals = BTreeMap::new();
         for part in &parts {
             let (process, body) = match problem.terms.node(*part) {
-                Node::Forall(variables, body) => (variables.first().copied(), *body),
+                TermNode::Forall(variables, body) => (variables.first().copied(), *body),
                 _ => (None, *part),
             };
             equations(&problem.terms, body, process, &mut BTreeSet::new(), &mut equals);

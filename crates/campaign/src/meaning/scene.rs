@@ -3,7 +3,7 @@
 use super::ground::{Model, Val};
 use crate::dice::Dice;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Field, Kind, Speaks};
+use heardof_core::ir::{Algorithm, Field, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Moment, Subject};
 use heardof_core::mailbox::Tape;
 use heardof_core::system::SystemData;
@@ -133,7 +133,7 @@ impl Scene {
     /// The beginning of a run.
     pub fn start(algorithm: &Algorithm, dice: &mut Dice) -> Option<Scene> {
         let mut scene = Scene::random(algorithm, 0, dice)?;
-        let size = algorithm.specs.iter().position(|s| s.kind == Kind::Resilience);
+        let size = algorithm.specs.iter().position(|s| s.kind == SpecKind::Resilience);
         let admitted = |scene: &Scene| {
             size.is_none_or(|spec| scene.machine.holds(spec, Subject::Size(scene.n(), &scene.system.parameters)) == Ok(true))
         };
@@ -155,9 +155,9 @@ impl Scene {
     pub fn choose(&mut self, good: bool, dice: &mut Dice) -> Option<()> {
         let a = self.machine.algorithm().clone();
         let (n, round, byzantine) = (self.n(), &a.rounds[self.k].name, self.system.byzantine.clone());
-        let wanted = |kind: &Kind| match kind {
-            Kind::Safety => true,
-            Kind::Liveness { rounds, .. } => good && (rounds.is_empty() || rounds.contains(round)),
+        let wanted = |kind: &SpecKind| match kind {
+            SpecKind::Safety => true,
+            SpecKind::Liveness { rounds, .. } => good && (rounds.is_empty() || rounds.contains(round)),
             _ => false,
         };
         let specs: Vec<usize> = (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).collect();

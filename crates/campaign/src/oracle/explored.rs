@@ -4,7 +4,7 @@ use super::{Fault, Findings};
 use crate::panics::guarded;
 use heardof_check::{CheckError, Options, Report, check, induction};
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, Expr, Kind, Node, Speaks};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Stuck};
 use heardof_core::program::Program;
 use std::collections::BTreeSet;
@@ -51,12 +51,12 @@ const LARGE: u64 = 1 << 32;
 
 /// Whether a text has numbers with which counts may pass 2^64.
 pub fn is_large(algorithm: &Algorithm) -> bool {
-    let large = |e: &Expr| matches!(e.node, Node::Nat(k) if k >= LARGE);
+    let large = |e: &Expr| matches!(e.node, ExprNode::Nat(k) if k >= LARGE);
     algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&large)))
 }
 
 fn is_invariant(algorithm: &Algorithm, name: &str) -> bool {
-    algorithm.specs.iter().any(|spec| spec.name == name && matches!(spec.kind, Kind::Invariant(_)))
+    algorithm.specs.iter().any(|spec| spec.name == name && matches!(spec.kind, SpecKind::Invariant(_)))
 }
 
 fn is_of_a_step(algorithm: &Algorithm, name: &str) -> bool {
@@ -115,16 +115,16 @@ const MANY: usize = 20;
 
 /// What terminates stage by stage terminates: the checker has to see that without being told the stages.
 fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
-    let is = |wanted: fn(&Kind) -> bool| algorithm.specs.iter().any(|spec| wanted(&spec.kind));
+    let is = |wanted: fn(&SpecKind) -> bool| algorithm.specs.iter().any(|spec| wanted(&spec.kind));
 
-    if !is(|kind| matches!(kind, Kind::Progress { .. }))
-        || !is(|kind| *kind == Kind::Termination)
-        || is(|kind| matches!(kind, Kind::Liveness { stage: Some(_), .. }))
+    if !is(|kind| matches!(kind, SpecKind::Progress { .. }))
+        || !is(|kind| *kind == SpecKind::Termination)
+        || is(|kind| matches!(kind, SpecKind::Liveness { stage: Some(_), .. }))
     {
         return;
     }
     let mut told_less = algorithm.clone();
-    told_less.specs.retain(|spec| !matches!(spec.kind, Kind::Progress { .. }));
+    told_less.specs.retain(|spec| !matches!(spec.kind, SpecKind::Progress { .. }));
     for n in 1..=2 {
         let look = |algorithm: &Algorithm, phases: Option<usize>| {
             let options = Options { n: Some(n..=n), phases, limit_asked: Some(LIMIT), limit_states: LIMIT, ..Options::default() };

@@ -7,7 +7,7 @@ use crate::dice::Dice;
 use crate::meaning::{claims, rounds};
 use crate::panics::guarded;
 use heardof_certify::check_condition;
-use heardof_core::ir::{Algorithm, Expr, Kind, Node};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, SpecKind};
 use heardof_core::machine::Interpreted;
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
@@ -130,7 +130,7 @@ impl Judge {
 /// Compares the formulas with the interpreter on a few random systems.
 fn meant(algorithm: &Algorithm, problem: &Problem, findings: &mut Findings) {
     // The models of formulas here have no requests.
-    let asks = |e: &Expr| matches!(&e.node, Node::Method(name, ..) if name == "request");
+    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if name == "request");
     if algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks))) {
         return;
     }
@@ -173,7 +173,7 @@ impl Claims<'_> {
     /// Whether all that a function owes is proved. Where a process has no next state, any of its functions may be what is not defined, and so
     /// may be what limits whom it hears.
     fn defined(&self, function: &str) -> bool {
-        let limits = |kind: &Kind| matches!(kind, Kind::Safety | Kind::Liveness { .. });
+        let limits = |kind: &SpecKind| matches!(kind, SpecKind::Safety | SpecKind::Liveness { .. });
         let claims = |name: &str| self.algorithm.specs.iter().any(|spec| spec.name == name && !limits(&spec.kind));
         let is_it = |part: &str| if function == "stuck" { !claims(part) } else { part == function };
         let about = |name: &str| {

@@ -3,7 +3,7 @@
 use super::explored::is_large;
 use super::{Fault, Findings};
 use crate::panics::guarded;
-use heardof_core::ir::{Algorithm, Boundary, Kind, Speaks};
+use heardof_core::ir::{Algorithm, Boundary, Speaks, SpecKind};
 use heardof_core::{Program, TextProcess};
 use heardof_sim::oracle::Oracle;
 use heardof_sim::{Choices, Failure, Swarm, What, judged};
@@ -17,15 +17,15 @@ const INSTANCES: u64 = 2;
 pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findings: &mut Findings) {
     let mut algorithm = algorithm.clone();
     algorithm.specs.retain(|spec| match spec.kind {
-        Kind::Property => is_proved(&spec.name),
+        SpecKind::Property => is_proved(&spec.name),
         // A random predicate need not come true when the network is healed.
-        Kind::Liveness { .. } | Kind::Progress { .. } | Kind::Termination => false,
+        SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => false,
         _ => true,
     });
     let has_one_round = algorithm.rounds.len() == 1;
     for spec in algorithm.specs.iter_mut().filter(|spec| spec.speaks == Speaks::State) {
-        if matches!(&spec.kind, Kind::Invariant(at) if has_one_round || *at == Boundary::Always) {
-            spec.kind = Kind::Property;
+        if matches!(&spec.kind, SpecKind::Invariant(at) if has_one_round || *at == Boundary::Always) {
+            spec.kind = SpecKind::Property;
         }
     }
     // Proofs do not cover counts of 2^64 and more, and a run does not say why a claim has failed.
@@ -34,7 +34,7 @@ pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findin
     }
     // `explored` has reported a text without a program.
     let Ok(program) = Program::new(&algorithm) else { return };
-    let synchronous = algorithm.specs.iter().any(|spec| spec.kind == Kind::Safety);
+    let synchronous = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
     if let Err(panic) = guarded(|| program.permanent().in_force(|| run(synchronous, findings))) {
         findings.faults.push(Fault::new("simulate panics", panic));
     }

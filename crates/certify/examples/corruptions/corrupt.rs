@@ -24,7 +24,7 @@ impl Chance {
 }
 
 /// A kind of corruption: its name, the lines that it changes, and all changes of one line by one step; none leaves the line out.
-pub struct Kind {
+pub struct Corruption {
     pub name: &'static str,
     line: &'static str,
     /// The part of the line that changes; 0 stands for the whole line.
@@ -33,23 +33,23 @@ pub struct Kind {
 }
 
 /// Every kind. A counting line is `counting sets bound exact guards witness context`.
-pub const KINDS: [Kind; 13] = [
-    Kind { name: "assumption: an atom negated", line: "assume", part: 2, changes: negated },
-    Kind { name: "assumption: a word changed", line: "assume", part: 2, changes: reworded },
-    Kind { name: "instance: another clause", line: "instance", part: 1, changes: other_clause },
-    Kind { name: "instance: another term", line: "instance", part: 2, changes: other_member },
-    Kind { name: "instance: dropped", line: "instance", part: 0, changes: dropped },
-    Kind { name: "trivial: another set or element", line: "trivial", part: 0, changes: other_member },
-    Kind { name: "lemma: a coefficient or set", line: "counting", part: 1, changes: other_weight },
-    Kind { name: "lemma: another bound", line: "counting", part: 2, changes: other_number },
-    Kind { name: "lemma: other exact elements", line: "counting", part: 3, changes: other_member },
-    Kind { name: "lemma: a guard", line: "counting", part: 4, changes: other_guard },
-    Kind { name: "lemma: another witness", line: "counting", part: 5, changes: other_member },
-    Kind { name: "lemma: its context", line: "counting", part: 6, changes: other_context },
-    Kind { name: "lemma or trivial fact: dropped", line: "counting trivial", part: 0, changes: dropped },
+pub const KINDS: [Corruption; 13] = [
+    Corruption { name: "assumption: an atom negated", line: "assume", part: 2, changes: negated },
+    Corruption { name: "assumption: a word changed", line: "assume", part: 2, changes: reworded },
+    Corruption { name: "instance: another clause", line: "instance", part: 1, changes: other_clause },
+    Corruption { name: "instance: another term", line: "instance", part: 2, changes: other_member },
+    Corruption { name: "instance: dropped", line: "instance", part: 0, changes: dropped },
+    Corruption { name: "trivial: another set or element", line: "trivial", part: 0, changes: other_member },
+    Corruption { name: "lemma: a coefficient or set", line: "counting", part: 1, changes: other_weight },
+    Corruption { name: "lemma: another bound", line: "counting", part: 2, changes: other_number },
+    Corruption { name: "lemma: other exact elements", line: "counting", part: 3, changes: other_member },
+    Corruption { name: "lemma: a guard", line: "counting", part: 4, changes: other_guard },
+    Corruption { name: "lemma: another witness", line: "counting", part: 5, changes: other_member },
+    Corruption { name: "lemma: its context", line: "counting", part: 6, changes: other_context },
+    Corruption { name: "lemma or trivial fact: dropped", line: "counting trivial", part: 0, changes: dropped },
 ];
 
-impl Kind {
+impl Corruption {
     /// The certificate with one corruption of this kind and the line that was changed; none where it has no such line.
     pub fn corrupt(&self, lines: &[Sexp], chance: &mut Chance) -> Option<(Vec<Sexp>, usize)> {
         let pool = pool(lines);

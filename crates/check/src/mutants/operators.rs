@@ -6,7 +6,7 @@ mod statements;
 mod values;
 
 use super::scope::Scope;
-use heardof_core::ir::{Expr, Node, Op};
+use heardof_core::ir::{Expr, ExprNode, Op};
 
 /// Where a node stands, beside its names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,7 +33,7 @@ pub struct Change {
     /// What changes, in words.
     pub words: String,
     /// What stands in the node's place.
-    pub new: Node,
+    pub new: ExprNode,
     /// What descriptions show before and after, if not the whole node.
     pub shown: Option<(String, String)>,
 }
@@ -49,31 +49,31 @@ pub fn propose(e: &Expr, role: Role, scope: &Scope<'_>) -> Vec<Change> {
     out
 }
 
-fn change(operator: &'static str, change: impl Into<String>, words: impl Into<String>, new: Node) -> Change {
+fn change(operator: &'static str, change: impl Into<String>, words: impl Into<String>, new: ExprNode) -> Change {
     Change { operator, change: change.into(), words: words.into(), new, shown: None }
 }
 
-fn boxed(node: Node) -> Box<Expr> {
+fn boxed(node: ExprNode) -> Box<Expr> {
     Box::new(Expr::new(node))
 }
 
 fn var(name: &str) -> Box<Expr> {
-    boxed(Node::Var(name.to_string()))
+    boxed(ExprNode::Var(name.to_string()))
 }
 
 /// `receiver.name(args)`
-fn ask(receiver: &str, name: &str, args: Vec<Expr>) -> Node {
-    Node::Method(name.to_string(), var(receiver), args)
+fn ask(receiver: &str, name: &str, args: Vec<Expr>) -> ExprNode {
+    ExprNode::Method(name.to_string(), var(receiver), args)
 }
 
 /// Whether `e` gives no value: it assigns, or does nothing.
 fn is_statement(e: &Expr) -> bool {
     match &e.node {
-        Node::Unit | Node::Set(..) | Node::Let(..) => true,
-        Node::Method(name, ..) => name == "insert" || name == "remove",
-        Node::Block(es) => es.last().is_none_or(is_statement),
-        Node::If(_, a, b) => is_statement(a) && is_statement(b),
-        Node::Match(_, arms) => arms.iter().all(|arm| is_statement(&arm.body)),
+        ExprNode::Unit | ExprNode::Set(..) | ExprNode::Let(..) => true,
+        ExprNode::Method(name, ..) => name == "insert" || name == "remove",
+        ExprNode::Block(es) => es.last().is_none_or(is_statement),
+        ExprNode::If(_, a, b) => is_statement(a) && is_statement(b),
+        ExprNode::Match(_, arms) => arms.iter().all(|arm| is_statement(&arm.body)),
         _ => false,
     }
 }
@@ -81,7 +81,7 @@ fn is_statement(e: &Expr) -> bool {
 /// The operands of a chain of one connective, left to right.
 fn operands<'e>(e: &'e Expr, op: Op, out: &mut Vec<&'e Expr>) {
     match &e.node {
-        Node::Op(found, a, b) if *found == op => {
+        ExprNode::Op(found, a, b) if *found == op => {
             operands(a, op, out);
             operands(b, op, out);
         }
@@ -91,14 +91,14 @@ fn operands<'e>(e: &'e Expr, op: Op, out: &mut Vec<&'e Expr>) {
 
 /// The chain of these operands; `None` if there are none.
 fn chained(parts: impl IntoIterator<Item = Expr>, op: Op) -> Option<Expr> {
-    parts.into_iter().reduce(|a, b| Expr { at: a.at, node: Node::Op(op, Box::new(a), Box::new(b)) })
+    parts.into_iter().reduce(|a, b| Expr { at: a.at, node: ExprNode::Op(op, Box::new(a), Box::new(b)) })
 }
 
 /// Whether a `let` stands in the condition `e` outside closures.
 fn has_let(e: &Expr) -> bool {
     match &e.node {
-        Node::LetCond(..) => true,
-        Node::Op(Op::And | Op::Or, a, b) => has_let(a) || has_let(b),
+        ExprNode::LetCond(..) => true,
+        ExprNode::Op(Op::And | Op::Or, a, b) => has_let(a) || has_let(b),
         _ => false,
     }
 }

@@ -4,7 +4,7 @@
 //! no mutants; what is generated is checked by the real inference.
 
 use heardof_core::Sort;
-use heardof_core::ir::{Algorithm, Expr, Function, Node, Op, Pat};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pat};
 
 /// Which function is mutated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -79,7 +79,7 @@ impl<'a> Scope<'a> {
 
     /// Whether `e` is the variable called `name`.
     pub fn is(e: &Expr, name: Option<&str>) -> bool {
-        matches!(&e.node, Node::Var(v) if Some(v.as_str()) == name)
+        matches!(&e.node, ExprNode::Var(v) if Some(v.as_str()) == name)
     }
 
     /// The sort of messages of the round.
@@ -93,28 +93,28 @@ impl<'a> Scope<'a> {
     /// The sort of an expression, where it is obvious.
     pub fn sort(&self, e: &Expr) -> Option<Sort> {
         match &e.node {
-            Node::Nat(_) => Some(Sort::Nat),
-            Node::Bool(_) | Node::Not(_) | Node::LetCond(..) => Some(Sort::Bool),
-            Node::Unit => Some(Sort::Unit),
-            Node::Var(name) => self.vars.iter().rev().find(|(n, _)| n == name).and_then(|(_, s)| s.clone()),
-            Node::Field(of, name) => match self.sort(of)? {
+            ExprNode::Nat(_) => Some(Sort::Nat),
+            ExprNode::Bool(_) | ExprNode::Not(_) | ExprNode::LetCond(..) => Some(Sort::Bool),
+            ExprNode::Unit => Some(Sort::Unit),
+            ExprNode::Var(name) => self.vars.iter().rev().find(|(n, _)| n == name).and_then(|(_, s)| s.clone()),
+            ExprNode::Field(of, name) => match self.sort(of)? {
                 Sort::Struct(_, fields) => fields.into_iter().find(|(n, _)| n == name).map(|(_, s)| s),
                 Sort::Tuple(sorts) => sorts.into_iter().nth(name.parse().ok()?),
                 _ => None,
             },
-            Node::Op(op, ..) => Some(match op {
+            ExprNode::Op(op, ..) => Some(match op {
                 Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem => Sort::Nat,
                 _ => Sort::Bool,
             }),
-            Node::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
+            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
                 ("Some", [(_, e)]) => Some(Sort::Option(Box::new(self.sort(e)?))),
                 _ => None,
             },
-            Node::Tuple(es) => es.iter().map(|e| self.sort(e)).collect::<Option<_>>().map(Sort::Tuple),
-            Node::If(_, a, b) => self.sort(a).or_else(|| self.sort(b)),
-            Node::Method(name, of, _) if Scope::is(of, self.context()) => self.of_context(name),
-            Node::Method(name, of, _) if Scope::is(of, self.mailbox()) => self.of_mailbox(name),
-            Node::Method(name, ..) => match name.as_str() {
+            ExprNode::Tuple(es) => es.iter().map(|e| self.sort(e)).collect::<Option<_>>().map(Sort::Tuple),
+            ExprNode::If(_, a, b) => self.sort(a).or_else(|| self.sort(b)),
+            ExprNode::Method(name, of, _) if Scope::is(of, self.context()) => self.of_context(name),
+            ExprNode::Method(name, of, _) if Scope::is(of, self.mailbox()) => self.of_mailbox(name),
+            ExprNode::Method(name, ..) => match name.as_str() {
                 "is_some" | "is_none" | "is" | "is_some_and" | "is_none_or" | "contains" | "is_subset" | "is_first" => Some(Sort::Bool),
                 "len" | "number" | "index" => Some(Sort::Nat),
                 "rotate" | "rotate_from" | "successor" => Some(Sort::Pid),
@@ -177,9 +177,9 @@ impl<'a> Scope<'a> {
     }
 
     /// Expressions of sort `wanted` that can be written here: variables, fields of the state, numbers and process ids of the context.
-    pub fn candidates(&self, wanted: &Sort) -> Vec<Node> {
+    pub fn candidates(&self, wanted: &Sort) -> Vec<ExprNode> {
         let boxed = |node| Box::new(Expr::new(node));
-        let var = |name: &str| Node::Var(name.to_string());
+        let var = |name: &str| ExprNode::Var(name.to_string());
         let mut found = vec![];
         let shadowed = |k: usize| self.vars[k + 1..].iter().any(|(n, _)| *n == self.vars[k].0);
         for (k, (name, sort)) in self.vars.iter().enumerate() {
@@ -189,13 +189,13 @@ impl<'a> Scope<'a> {
         }
         if let Some(p) = self.process() {
             let fields = self.algorithm.fields.iter().filter(|f| f.sort == *wanted && !f.ghost);
-            found.extend(fields.map(|f| Node::Field(boxed(var(p)), f.name.to_string())));
+            found.extend(fields.map(|f| ExprNode::Field(boxed(var(p)), f.name.to_string())));
         }
         if let Some(ctx) = self.context() {
-            let ask = |name: &str| Node::Method(name.to_string(), boxed(var(ctx)), vec![]);
+            let ask = |name: &str| ExprNode::Method(name.to_string(), boxed(var(ctx)), vec![]);
             if let Sort::Struct(_, fields) = &self.algorithm.parameters {
                 let fields = fields.iter().filter(|(_, s)| s == wanted);
-                found.extend(fields.map(|(name, _)| Node::Field(boxed(ask("parameters")), name.to_string())));
+                found.extend(fields.map(|(name, _)| ExprNode::Field(boxed(ask("parameters")), name.to_string())));
             }
             found.extend(match wanted {
                 Sort::Nat => vec![ask("n"), ask("round")],

@@ -1,6 +1,6 @@
 //! Expressions in a Rust-like notation, for descriptions of mutants: `3 * mailbox.len() > 2 * ctx.n()`.
 
-use heardof_core::ir::{Expr, Node, Pat};
+use heardof_core::ir::{Expr, ExprNode, Pat};
 
 /// `e` as Rust would have it, on one line.
 pub fn surface(e: &Expr) -> String {
@@ -9,31 +9,31 @@ pub fn surface(e: &Expr) -> String {
 
 fn at(e: &Expr, outer: u8) -> String {
     match &e.node {
-        Node::Nat(k) => k.to_string(),
-        Node::Bool(b) => b.to_string(),
-        Node::Unit => "()".into(),
-        Node::Var(name) => name.clone(),
-        Node::Field(of, name) => format!("{}.{name}", at(of, 7)),
-        Node::Index(s, i) => format!("{}[{}]", at(s, 7), at(i, 0)),
-        Node::Call(name, args) => format!("{name}({})", list(args)),
-        Node::Method(name, of, args) => format!("{}.{name}({})", at(of, 7), list(args)),
-        Node::Op(op, a, b) => {
+        ExprNode::Nat(k) => k.to_string(),
+        ExprNode::Bool(b) => b.to_string(),
+        ExprNode::Unit => "()".into(),
+        ExprNode::Var(name) => name.clone(),
+        ExprNode::Field(of, name) => format!("{}.{name}", at(of, 7)),
+        ExprNode::Index(s, i) => format!("{}[{}]", at(s, 7), at(i, 0)),
+        ExprNode::Call(name, args) => format!("{name}({})", list(args)),
+        ExprNode::Method(name, of, args) => format!("{}.{name}({})", at(of, 7), list(args)),
+        ExprNode::Op(op, a, b) => {
             let own = op.strength();
             // A right operand of the same strength needs brackets, a left one does not.
             let text = format!("{} {} {}", at(a, own), op.symbol(), at(b, own + 1));
             if own < outer { format!("({text})") } else { text }
         }
-        Node::Not(e) => format!("!{}", at(e, 6)),
-        Node::Lambda(l) => {
+        ExprNode::Not(e) => format!("!{}", at(e, 6)),
+        ExprNode::Lambda(l) => {
             let params: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
             format!("|{}| {}", params.join(", "), at(&l.body, 0))
         }
-        Node::Struct(name, fields, base) => {
+        ExprNode::Struct(name, fields, base) => {
             let fields = fields.iter().map(|(f, e)| format!("{f}: {}", at(e, 0)));
             let base = base.iter().map(|b| format!("..{}", at(b, 0)));
             format!("{name} {{ {} }}", fields.chain(base).collect::<Vec<_>>().join(", "))
         }
-        Node::Variant(name, fields) => match fields.first() {
+        ExprNode::Variant(name, fields) => match fields.first() {
             None => name.clone(),
             Some((first, _)) if first == "0" => format!("{name}({})", list(fields.iter().map(|(_, e)| e))),
             Some(_) => {
@@ -41,21 +41,21 @@ fn at(e: &Expr, outer: u8) -> String {
                 format!("{name} {{ {} }}", fields.join(", "))
             }
         },
-        Node::Tuple(es) => format!("({})", list(es)),
-        Node::If(c, a, b) if b.node == Node::Unit => format!("if {} {}", at(c, 0), body(a)),
-        Node::If(c, a, b) if matches!(b.node, Node::If(..)) => format!("if {} {} else {}", at(c, 0), body(a), at(b, 0)),
-        Node::If(c, a, b) => format!("if {} {} else {}", at(c, 0), body(a), body(b)),
-        Node::LetCond(p, e) => format!("let {} = {}", pattern(p), at(e, 3)),
-        Node::Match(of, arms) => {
+        ExprNode::Tuple(es) => format!("({})", list(es)),
+        ExprNode::If(c, a, b) if b.node == ExprNode::Unit => format!("if {} {}", at(c, 0), body(a)),
+        ExprNode::If(c, a, b) if matches!(b.node, ExprNode::If(..)) => format!("if {} {} else {}", at(c, 0), body(a), at(b, 0)),
+        ExprNode::If(c, a, b) => format!("if {} {} else {}", at(c, 0), body(a), body(b)),
+        ExprNode::LetCond(p, e) => format!("let {} = {}", pattern(p), at(e, 3)),
+        ExprNode::Match(of, arms) => {
             let arm = |arm: &heardof_core::ir::Arm| {
                 let guard = arm.guard.as_ref().map_or(String::new(), |g| format!(" if {}", at(g, 0)));
                 format!("{}{guard} => {}", pattern(&arm.pat), at(&arm.body, 0))
             };
             format!("match {} {{ {} }}", at(of, 0), arms.iter().map(arm).collect::<Vec<_>>().join(", "))
         }
-        Node::Block(_) => body(e),
-        Node::Let(p, e) => format!("let {} = {};", pattern(p), at(e, 0)),
-        Node::Set(place, e) => format!("{} = {};", at(place, 0), at(e, 0)),
+        ExprNode::Block(_) => body(e),
+        ExprNode::Let(p, e) => format!("let {} = {};", pattern(p), at(e, 0)),
+        ExprNode::Set(place, e) => format!("{} = {};", at(place, 0), at(e, 0)),
     }
 }
 
@@ -66,8 +66,8 @@ fn list<'e>(es: impl IntoIterator<Item = &'e Expr>) -> String {
 /// `{ a; b }`
 fn body(e: &Expr) -> String {
     match &e.node {
-        Node::Unit => "{}".into(),
-        Node::Block(es) => format!("{{ {} }}", es.iter().map(|e| at(e, 0)).collect::<Vec<_>>().join(" ")),
+        ExprNode::Unit => "{}".into(),
+        ExprNode::Block(es) => format!("{{ {} }}", es.iter().map(|e| at(e, 0)).collect::<Vec<_>>().join(" ")),
         _ => format!("{{ {} }}", at(e, 0)),
     }
 }

@@ -5,7 +5,7 @@ use crate::counterexample::Counterexample;
 use crate::fault::drawn_from;
 use crate::text::Facts;
 use heardof_core::Set;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 
 /// The report.
 pub(super) fn assemble(a: &Algorithm, facts: &Facts, sizes: &[Size], outcomes: Vec<Outcome>) -> Report {
@@ -77,19 +77,19 @@ pub(super) fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation>
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.
 fn never_admitted(a: &Algorithm, outcomes: &[&Outcome]) -> Option<(String, String)> {
-    let names = |kind: Kind| a.specs.iter().filter(|s| s.kind == kind).map(|s| s.name.clone()).collect::<Vec<_>>().join(", ");
+    let names = |kind: SpecKind| a.specs.iter().filter(|s| s.kind == kind).map(|s| s.name.clone()).collect::<Vec<_>>().join(", ");
     if outcomes.is_empty() {
-        let names = Some(names(Kind::Initial)).filter(|names| !names.is_empty())?;
+        let names = Some(names(SpecKind::Initial)).filter(|names| !names.is_empty())?;
         return Some((names.clone(), format!("no inputs satisfy `{names}`, so that nothing is said of any run")));
     }
     let (due, admitted) = outcomes.iter().fold((0, 0), |(due, admitted), o| (due | o.due, admitted | o.admitted));
     let round = a.rounds.get((due & !admitted).trailing_zeros() as usize)?;
-    let names = names(Kind::Safety);
+    let names = names(SpecKind::Safety);
     Some((names.clone(), format!("no heard-of sets satisfy `{names}` in {}, so that nothing is said of what comes after it", round.name)))
 }
 
 fn vacuous_violation(a: &Algorithm, size: &Size) -> Violation {
-    let names: Vec<String> = a.specs.iter().filter(|s| matches!(s.kind, Kind::Liveness { .. })).map(|s| s.name.clone()).collect();
+    let names: Vec<String> = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Liveness { .. })).map(|s| s.name.clone()).collect();
     let explanation = format!("no reachable state admits a good phase ({}) with n = {}: liveness says nothing", names.join(", "), size.n);
     Violation { property: names.join(", "), kind: "vacuous", explanation, run: no_run(size) }
 }

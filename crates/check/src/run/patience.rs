@@ -5,10 +5,10 @@
 
 use super::{Shared, Size, Violation, Worker, too_large};
 use crate::explore::{Halt, Reach, explore};
+use crate::injected_bug::{Bug, injected};
 use crate::live::recurring::{MANY, put_off};
 use crate::live::{self, Failed, Failure, Liveness};
 use crate::options::CheckError;
-use crate::planted::{Bug, planted};
 use heardof_core::Datum;
 
 /// Phases to follow runs for after those that were explored.
@@ -23,7 +23,7 @@ impl Shared<'_> {
         live: &mut Liveness,
         violations: &mut Vec<Violation>,
     ) -> Result<(), CheckError> {
-        if !live.failures.iter().any(|failure| failure.what.may_pass()) || planted(Bug::OneGoodPhase) {
+        if !live.failures.iter().any(|failure| failure.what.may_pass()) || injected(Bug::OneGoodPhase) {
             return Ok(());
         }
         let (fault, requests) = (size.fault.clone(), size.requests.clone());

@@ -9,7 +9,7 @@ use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
 use heardof_core::Pid;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Stuck;
 
 fn stuck(why: Stuck) -> CheckError {
@@ -83,8 +83,8 @@ pub(super) fn show_found(
         Broken::Spec(spec) => {
             let spec = &a.specs[*spec];
             let kind = match spec.kind {
-                Kind::Invariant(_) => "invariant",
-                Kind::Lemma { .. } => "lemma",
+                SpecKind::Invariant(_) => "invariant",
+                SpecKind::Lemma { .. } => "lemma",
                 _ => "property",
             };
             (

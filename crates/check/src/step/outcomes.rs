@@ -5,7 +5,7 @@
 
 use super::{Draw, Draws, NOBODY, Situation, Stepper, Viewed, subsets};
 use crate::fault::Heard;
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
 use heardof_core::machine::Stuck;
 use heardof_core::mailbox::{Mailbox, Tape};
@@ -93,7 +93,7 @@ impl Stepper<'_> {
         for request in 0..=self.set.requests.len() {
             for toss in [false, true] {
                 let draw = Draw { coin: toss, request };
-                if coin.is_some_and(|c| c != toss) || !draws.contains(draw) && !planted(Bug::TwoCoins) {
+                if coin.is_some_and(|c| c != toss) || !draws.contains(draw) && !injected(Bug::TwoCoins) {
                     continue;
                 }
                 let (runs, drew) = self.runs(p, s, local, heard, draw)?;
@@ -245,7 +245,7 @@ impl Stepper<'_> {
         let coins: &[Option<bool>] = if rule.coins { &[Some(false), Some(true)] } else { &[None] };
         let draws = s.draws[p.index()];
         let coins: Vec<Option<bool>> =
-            coins.iter().copied().filter(|coin| coin.is_none_or(|coin| draws.tosses(coin) || planted(Bug::TwoCoins))).collect();
+            coins.iter().copied().filter(|coin| coin.is_none_or(|coin| draws.tosses(coin) || injected(Bug::TwoCoins))).collect();
         let mut choices = vec![];
         for mask in subsets(self.speaking(s)) {
             for safe in self.safes(mask) {

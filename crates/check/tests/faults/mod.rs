@@ -5,7 +5,7 @@ use crate::twin::parameters;
 use heardof_algorithms::{Ate, ByzantineBenOr, FloodMin, LastVoting, TwoPhaseCommit, Ute};
 use heardof_check::induction;
 use heardof_core::ir::sorts::infer;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
 use heardof_core::{Described, describe};
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ fn with<P: Described>(faults: &str, constraint: &str, counts_rounds: bool, keeps
     if !faults.is_empty() {
         a.faults = Some(function(&format!("(fn faults (p) (variant Faults::{faults}))")));
     }
-    for spec in a.specs.iter_mut().filter(|s| s.kind == Kind::Resilience && !constraint.is_empty()) {
+    for spec in a.specs.iter_mut().filter(|s| s.kind == SpecKind::Resilience && !constraint.is_empty()) {
         spec.function = function(&format!("(fn {} (n p) {constraint})", spec.name));
     }
     infer(&mut a).expect("the text has sorts");
@@ -101,7 +101,8 @@ fn induction_under_faults_is_that_of_brute_force() {
         let expected: BTreeSet<String> = each.fold(BTreeSet::new(), |x, y| &x | &y);
         for reduce in [false, true] {
             let found = induction(&*case.machine, &options(2, case.phases, reduce, false), &|_, _| {}).expect(&a.name);
-            let about_safety = |property: &String| a.spec(property).is_some_and(|s| matches!(s.kind, Kind::Invariant(_) | Kind::Property));
+            let about_safety =
+                |property: &String| a.spec(property).is_some_and(|s| matches!(s.kind, SpecKind::Invariant(_) | SpecKind::Property));
             let found: BTreeSet<String> = found.violations.into_iter().map(|v| v.property).filter(about_safety).collect();
             assert_eq!(found, expected, "{} reduce={reduce}", a.name);
         }

@@ -1,7 +1,7 @@
 //! Liveness by the book: the ladder on sets of worlds, and runs that never terminate as cycles of a graph.
 
 use super::{Reached, Twin, World, specs};
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use std::collections::{BTreeMap, BTreeSet};
 
 type Worlds = BTreeSet<World>;
@@ -26,7 +26,7 @@ impl Twin<'_> {
     /// The progress predicates of `stage` that are due at the end of the phase, or before a round.
     fn progress(&self, stage: usize, round: Option<&str>) -> Vec<usize> {
         specs(self.machine.algorithm(), |k| match k {
-            Kind::Progress { stage: s, before } => *s == stage && round.map_or(before.is_empty(), |r| before.iter().any(|b| b == r)),
+            SpecKind::Progress { stage: s, before } => *s == stage && round.map_or(before.is_empty(), |r| before.iter().any(|b| b == r)),
             _ => false,
         })
     }
@@ -34,7 +34,7 @@ impl Twin<'_> {
     /// The names of progress predicates and terminations that fail, and whether some world admits a good phase.
     pub fn liveness(&self, reached: &Reached) -> (BTreeSet<String>, bool) {
         let a = self.machine.algorithm();
-        let stages = a.specs.iter().filter_map(|s| if let Kind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max();
+        let stages = a.specs.iter().filter_map(|s| if let SpecKind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max();
         let stages = stages.unwrap_or(1);
         let boundary: Worlds = reached.worlds.iter().filter(|w| w.round % self.rounds() == 0).cloned().collect();
         let at = |stage: usize| -> Worlds {
@@ -53,7 +53,7 @@ impl Twin<'_> {
             let any = self.phase(&with_room(at(stage)), None);
             self.collect(&self.progress(stage, None), any.last().expect("a phase has rounds"), &mut failed);
         }
-        let terminations = specs(a, |k| *k == Kind::Termination);
+        let terminations = specs(a, |k| *k == SpecKind::Termination);
         self.collect(&terminations, &at(stages), &mut failed);
         if self.never(&boundary, &terminations, stages) {
             failed.extend(terminations.iter().map(|k| a.specs[*k].name.clone()));

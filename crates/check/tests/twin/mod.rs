@@ -9,7 +9,7 @@ mod live;
 
 use heardof_core::datum::Bounds;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Boundary, Kind, Node};
+use heardof_core::ir::{Algorithm, Boundary, ExprNode, SpecKind};
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::system::SystemData;
@@ -80,7 +80,7 @@ struct Act {
 pub fn parameters(machine: &dyn Machine, n: usize, values: usize, phases: usize) -> Vec<Datum> {
     let a = machine.algorithm();
     let admitted = |d: &Datum| {
-        let specs = a.specs.iter().enumerate().filter(|(_, s)| s.kind == Kind::Resilience);
+        let specs = a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
         specs.map(|(k, _)| k).all(|k| machine.holds(k, Subject::Size(n, d)) == Ok(true))
     };
     a.parameters.enumerate(&Bounds { n, values, phases, nat: n }).into_iter().filter(admitted).collect()
@@ -93,7 +93,7 @@ pub fn inputs(a: &Algorithm, n: usize, values: usize) -> Vec<Vec<Datum>> {
 }
 
 /// The numbers of the specification functions of which `wanted` is true.
-pub fn specs(a: &Algorithm, wanted: impl Fn(&Kind) -> bool) -> Vec<usize> {
+pub fn specs(a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
     a.specs.iter().enumerate().filter(|(_, s)| wanted(&s.kind)).map(|(k, _)| k).collect()
 }
 
@@ -135,7 +135,7 @@ impl Twin<'_> {
         let init = |(p, input)| self.machine.init(input, &self.moment(p, 0, false)).expect("a first state for every input");
         let first: Vec<Datum> = inputs.iter().enumerate().map(init).collect();
         let w = World { now: first.clone(), first, round: 0, kernel: vec![true; self.n] };
-        specs(self.machine.algorithm(), |k| *k == Kind::Initial).iter().all(|k| self.holds(*k, &w)).then_some(w)
+        specs(self.machine.algorithm(), |k| *k == SpecKind::Initial).iter().all(|k| self.holds(*k, &w)).then_some(w)
     }
 
     fn nobody_follows(&self) -> Set<Pid> {
@@ -234,7 +234,7 @@ impl Twin<'_> {
         let active: Vec<bool> = halted.iter().enumerate().map(|(p, h)| !h && !self.byzantine.contains(&p)).collect();
         let reads_coin = |spec: &usize| {
             let body = &a.specs[*spec].function.body;
-            body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, Node::Method(m, ..) if m == "coin")))
+            body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin")))
         };
         let coins = predicates.iter().any(reads_coin);
         let acts: Vec<Vec<Act>> = (0..self.n).filter(|p| active[*p]).map(|p| self.acts(w, p, &active, coins)).collect();
@@ -298,8 +298,8 @@ impl Twin<'_> {
         let a = self.machine.algorithm();
         let name = &a.rounds[round % self.rounds()].name;
         specs(a, |k| match k {
-            Kind::Safety => true,
-            Kind::Liveness { rounds, stage: of } => {
+            SpecKind::Safety => true,
+            SpecKind::Liveness { rounds, stage: of } => {
                 (rounds.is_empty() || rounds.contains(name)) && stage.is_some_and(|s| of.is_none_or(|of| of == s))
             }
             _ => false,
@@ -311,16 +311,16 @@ impl Twin<'_> {
         let a = self.machine.algorithm();
         let k = round % self.rounds();
         specs(a, |kind| match kind {
-            Kind::Invariant(Boundary::Phase) => k == 0,
-            Kind::Invariant(Boundary::Always) => true,
-            Kind::Invariant(Boundary::Before(names)) => names.contains(&a.rounds[k].name),
+            SpecKind::Invariant(Boundary::Phase) => k == 0,
+            SpecKind::Invariant(Boundary::Always) => true,
+            SpecKind::Invariant(Boundary::Before(names)) => names.contains(&a.rounds[k].name),
             _ => false,
         })
     }
 
     fn properties(&self, params: usize) -> Vec<usize> {
         let a = self.machine.algorithm();
-        specs(a, |k| *k == Kind::Property).into_iter().filter(|k| a.specs[*k].function.params.len() == params).collect()
+        specs(a, |k| *k == SpecKind::Property).into_iter().filter(|k| a.specs[*k].function.params.len() == params).collect()
     }
 
     /// Whether the round may still be run.

@@ -5,7 +5,7 @@ use super::tell::{Given, Part, Teller, asks, texts};
 use heardof_check::fault::size;
 use heardof_core::datum::Datum;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, Kind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
@@ -50,7 +50,7 @@ struct Play<'a> {
 
 /// Whether everybody has to decide some time.
 pub fn terminates(a: &Algorithm) -> bool {
-    a.specs.iter().any(|spec| spec.kind == Kind::Termination)
+    a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
 }
 
 /// A run that begins with `bad` rounds in which as much fails as the predicates of every round allow; in the others nothing does. It ends when everybody has
@@ -193,7 +193,7 @@ impl Play<'_> {
 
     /// Whether the predicates of every round allow this one.
     fn allowed(&self, system: &SystemData, heard: &HeardOfData) -> Result<bool, Stuck> {
-        for (k, spec) in self.machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == Kind::Safety) {
+        for (k, spec) in self.machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Safety) {
             let Some(of) = Subject::of_round(spec.speaks, Some(system), self.earlier.as_ref(), heard) else { continue };
             if !self.machine.holds(k, of)? {
                 return Ok(false);

@@ -6,7 +6,7 @@
 use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
-use heardof_core::ir::{Algorithm, Expr, Node};
+use heardof_core::ir::{Algorithm, Expr, ExprNode};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
 use heardof_core::trace::{self, Trace};
@@ -144,7 +144,7 @@ fn led(a: &Algorithm) -> bool {
 
 /// Whether the rounds call one of these methods.
 pub(super) fn asks(a: &Algorithm, methods: &[&str]) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, Node::Method(m, ..) if methods.contains(&m.as_str()));
+    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if methods.contains(&m.as_str()));
     let rounds = a.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
     rounds.chain(&a.functions).any(|function| function.body.as_ref().is_ok_and(|body| body.any(&asks)))
 }

@@ -87,7 +87,7 @@ impl ProofPage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_prove::condition::{Hypothesis, Kind};
+    use heardof_prove::condition::{ConditionKind, Hypothesis};
     use heardof_prove::explain::Step;
     use heardof_prove::prove::Proof;
     use heardof_prove::term::Terms;
@@ -100,7 +100,7 @@ mod tests {
         let (some, none) = (terms.lt(zero, n), terms.le(n, zero));
         let condition = |name: &str| Condition {
             name: name.into(),
-            kind: Kind::Property,
+            kind: ConditionKind::Property,
             hypotheses: vec![Hypothesis { label: "invariant a & b".into(), formula: none }],
             goal: some,
             steps: vec![],

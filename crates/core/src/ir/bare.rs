@@ -50,7 +50,7 @@ mod tests {
     use super::*;
     use crate::ir::sample::algorithm;
     use crate::ir::text::parse_functions;
-    use crate::ir::{Kind, Speaks, SpecText};
+    use crate::ir::{Speaks, SpecKind, SpecText};
 
     fn function(text: &str) -> Function {
         parse_functions(text).expect("a function").remove(0)
@@ -85,7 +85,7 @@ mod tests {
     fn what_is_claimed_does_not_run() {
         let plain = algorithm();
         let (doc, function) = (String::new(), function("(fn fine (s) true)"));
-        let fine = SpecText { name: "fine".into(), kind: Kind::Property, speaks: Speaks::State, problem: None, doc, function };
+        let fine = SpecText { name: "fine".into(), kind: SpecKind::Property, speaks: Speaks::State, problem: None, doc, function };
         let claims = Algorithm { specs: vec![fine], ..plain.clone() };
         assert_eq!(plain.fingerprint(), claims.fingerprint());
         assert_ne!(plain.digest(), claims.digest());

@@ -21,11 +21,11 @@ mod methods;
 mod sections;
 mod steps;
 
-use super::{Algorithm, Expr, Function, Kind, Node, Round, SpecText};
+use super::{Algorithm, Expr, ExprNode, Function, Round, SpecKind, SpecText};
 use crate::datum::Sort;
 use formula::{Level, Meaning, Notation, symbol};
 use layout::{cat, text};
-use steps::Page;
+use steps::Listing;
 
 /// The widest line, in columns.
 const WIDTH: usize = 110;
@@ -34,17 +34,17 @@ const INDENT: usize = 4;
 
 /// The algorithm and its specification in the papers' notation.
 pub fn explain(algorithm: &Algorithm) -> String {
-    let mut page = Page::default();
-    header(&mut page, algorithm);
-    state(&mut page, algorithm);
-    initialization(&mut page, algorithm);
+    let mut listing = Listing::default();
+    header(&mut listing, algorithm);
+    state(&mut listing, algorithm);
+    initialization(&mut listing, algorithm);
     for k in 0..algorithm.rounds.len() {
-        round(&mut page, algorithm, k);
+        round(&mut listing, algorithm, k);
     }
-    sections::specification(&mut page, algorithm);
-    sections::definitions(&mut page, algorithm);
-    sections::legend(&mut page);
-    page.out
+    sections::specification(&mut listing, algorithm);
+    sections::definitions(&mut listing, algorithm);
+    sections::legend(&mut listing);
+    listing.out
 }
 
 /// Where an expression stands: it says what the variables in it mean.
@@ -95,7 +95,7 @@ fn of_update<'a>(algorithm: &'a Algorithm, round: &Round, f: &Function) -> Notat
     if let Ok(body) = &f.body {
         let mut places = vec![];
         body.walk(&mut |e| {
-            if let Node::Set(place, _) = &e.node {
+            if let ExprNode::Set(place, _) = &e.node {
                 places.push(notation.at(place, Level::Any).flat());
             }
         });
@@ -109,11 +109,11 @@ fn components(round: &Round) -> Vec<String> {
     let mut found = vec![];
     if let Ok(body) = &round.send.body {
         body.walk(&mut |e| {
-            if let Node::Call(_, args) = &e.node
-                && let Some(Node::Tuple(parts)) = args.last().map(|m| &m.node)
+            if let ExprNode::Call(_, args) = &e.node
+                && let Some(ExprNode::Tuple(parts)) = args.last().map(|m| &m.node)
             {
                 let names = parts.iter().enumerate().map(|(k, part)| match &part.node {
-                    Node::Field(_, name) => name.clone(),
+                    ExprNode::Field(_, name) => name.clone(),
                     _ => k.to_string(),
                 });
                 found = names.collect();
@@ -129,16 +129,16 @@ fn of_spec<'a>(algorithm: &'a Algorithm, spec: &SpecText) -> Notation<'a> {
     let f = &spec.function;
     let first_is_heard = f.body.as_ref().is_ok_and(|body| {
         body.any(&|e| match &e.node {
-            Node::Method(name, of, _) => {
-                HEARD_ONLY.contains(&name.as_str()) && matches!(&of.node, Node::Var(v) if Some(v) == f.params.first())
+            ExprNode::Method(name, of, _) => {
+                HEARD_ONLY.contains(&name.as_str()) && matches!(&of.node, ExprNode::Var(v) if Some(v) == f.params.first())
             }
             _ => false,
         })
     });
     let meanings = match (&spec.kind, f.params.len()) {
-        (Kind::Resilience, _) => [Meaning::Term("n".into()), Meaning::Parameters],
-        (Kind::Safety | Kind::Liveness { .. }, 2) if !first_is_heard => [Meaning::System(""), Meaning::Heard("")],
-        (Kind::Safety | Kind::Liveness { .. }, _) => [Meaning::Heard(""), Meaning::Heard("′")],
+        (SpecKind::Resilience, _) => [Meaning::Term("n".into()), Meaning::Parameters],
+        (SpecKind::Safety | SpecKind::Liveness { .. }, 2) if !first_is_heard => [Meaning::System(""), Meaning::Heard("")],
+        (SpecKind::Safety | SpecKind::Liveness { .. }, _) => [Meaning::Heard(""), Meaning::Heard("′")],
         _ => [Meaning::System(""), Meaning::System("′")],
     };
     Notation::new(algorithm, scope(f, meanings))
@@ -146,44 +146,44 @@ fn of_spec<'a>(algorithm: &'a Algorithm, spec: &SpecText) -> Notation<'a> {
 
 /// Whether some function of the text asks for the coordinator.
 fn has_coordinator(algorithm: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, Node::Method(name, ..) if name == "coordinator" || name == "is_coordinator");
+    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if name == "coordinator" || name == "is_coordinator");
     algorithm.coordinator.is_some() || algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks)))
 }
 
-fn header(page: &mut Page, algorithm: &Algorithm) {
-    page.prose(0, &format!("Algorithm {} ({})", algorithm.type_name, algorithm.name));
+fn header(listing: &mut Listing, algorithm: &Algorithm) {
+    listing.prose(0, &format!("Algorithm {} ({})", algorithm.type_name, algorithm.name));
     if !algorithm.doc.is_empty() {
-        page.prose(1, &algorithm.doc);
+        listing.prose(1, &algorithm.doc);
     }
-    page.blank();
+    listing.blank();
     let per_phase = match algorithm.rounds.len() {
         1 => "one round a phase".to_string(),
         k => format!("{k} rounds a phase"),
     };
-    page.line(0, text(format!("Processes: Π = {{0, .., n − 1}}; rounds r = 1, 2, ..; {per_phase}, phases φ = 0, 1, ..")));
+    listing.line(0, text(format!("Processes: Π = {{0, .., n − 1}}; rounds r = 1, 2, ..; {per_phase}, phases φ = 0, 1, ..")));
     for (name, bounds, _) in &algorithm.generics {
         let order = if bounds.contains("Ord") { ", totally ordered" } else { "" };
-        page.line(0, text(format!("Values: {name}{order}")));
+        listing.line(0, text(format!("Values: {name}{order}")));
     }
     if let Sort::Struct(_, fields) = &algorithm.parameters {
         let each: Vec<String> = fields.iter().map(|(name, s)| format!("{} ∈ {}", symbol(name), sort(algorithm, s))).collect();
-        page.line(0, text(format!("Parameters: {}", each.join(", "))));
+        listing.line(0, text(format!("Parameters: {}", each.join(", "))));
     }
-    for spec in algorithm.specs.iter().filter(|s| s.kind == Kind::Resilience) {
+    for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Resilience) {
         let body = sections::body(algorithm, spec);
-        page.line(0, cat([text("Resilience: "), body, text(format!("   ({})", spec.name))]));
+        listing.line(0, cat([text("Resilience: "), body, text(format!("   ({})", spec.name))]));
     }
     if has_coordinator(algorithm) {
-        page.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(algorithm)]));
+        listing.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(algorithm)]));
     }
-    page.line(0, cat([text("Faults: "), faults(algorithm)]));
+    listing.line(0, cat([text("Faults: "), faults(algorithm)]));
     if algorithm.request != Sort::Unit {
-        page.line(0, text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))));
+        listing.line(0, text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))));
     }
     if algorithm.rounds.iter().any(|r| r.ready.is_none()) {
-        page.prose(0, "Rounds are left when everybody was heard, or at the deadline, unless they say otherwise.");
+        listing.prose(0, "Rounds are left when everybody was heard, or at the deadline, unless they say otherwise.");
     }
-    page.blank();
+    listing.blank();
 }
 
 fn coordinator(algorithm: &Algorithm) -> layout::Doc {
@@ -200,7 +200,7 @@ fn faults(algorithm: &Algorithm) -> layout::Doc {
     let Some(f) = &algorithm.faults else { return text("benign; messages are lost or late, processes crash") };
     let notation = Notation::new(algorithm, scope(f, [Meaning::Parameters]));
     match f.body.as_ref().map(|body| &body.node) {
-        Ok(Node::Variant(name, fields)) => match (name.as_str(), fields.as_slice()) {
+        Ok(ExprNode::Variant(name, fields)) => match (name.as_str(), fields.as_slice()) {
             ("Faults::Benign", _) => text("benign; messages are lost or late, processes crash"),
             ("Faults::Value", [(_, k)]) => {
                 let at_most = notation.at(k, Level::Any);
@@ -241,53 +241,53 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
     }
 }
 
-fn state(page: &mut Page, algorithm: &Algorithm) {
-    page.line(0, text("State of p:"));
+fn state(listing: &mut Listing, algorithm: &Algorithm) {
+    listing.line(0, text("State of p:"));
     for field in &algorithm.fields {
         let marks = [(field.output, "output"), (field.ghost, "ghost")];
         let marks: Vec<&str> = marks.iter().filter(|(set, _)| *set).map(|(_, mark)| *mark).collect();
         let marks = if marks.is_empty() { String::new() } else { format!("   ({})", marks.join(", ")) };
-        page.line(1, text(format!("{}_p ∈ {}{marks}", symbol(field.name), sort(algorithm, &field.sort))));
+        listing.line(1, text(format!("{}_p ∈ {}{marks}", symbol(field.name), sort(algorithm, &field.sort))));
     }
     if let Some(f) = &algorithm.halted {
         let body = sections::function_body(&Notation::new(algorithm, scope(f, [process()])), f);
-        page.line(1, cat([text("p halts when "), body]));
+        listing.line(1, cat([text("p halts when "), body]));
     }
-    page.blank();
+    listing.blank();
 }
 
-fn initialization(page: &mut Page, algorithm: &Algorithm) {
-    page.line(0, text(format!("Initialization, from input_p ∈ {}:", sort(algorithm, &algorithm.input))));
+fn initialization(listing: &mut Listing, algorithm: &Algorithm) {
+    listing.line(0, text(format!("Initialization, from input_p ∈ {}:", sort(algorithm, &algorithm.input))));
     let meanings = [Meaning::Term("input_p".into()), Meaning::Context];
     match &algorithm.init.body {
-        Ok(body) => Notation::new(algorithm, scope(&algorithm.init, meanings)).statement(page, 1, body),
-        Err(reason) => page.prose(1, &format!("native code: {reason}")),
+        Ok(body) => Notation::new(algorithm, scope(&algorithm.init, meanings)).statement(listing, 1, body),
+        Err(reason) => listing.prose(1, &format!("native code: {reason}")),
     }
-    for spec in algorithm.specs.iter().filter(|s| s.kind == Kind::Initial) {
-        page.line(1, cat([text("where "), sections::body(algorithm, spec), text(format!("   ({})", spec.name))]));
+    for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Initial) {
+        listing.line(1, cat([text("where "), sections::body(algorithm, spec), text(format!("   ({})", spec.name))]));
     }
-    page.blank();
+    listing.blank();
 }
 
-fn round(page: &mut Page, algorithm: &Algorithm, k: usize) {
+fn round(listing: &mut Listing, algorithm: &Algorithm, k: usize) {
     let round = &algorithm.rounds[k];
-    page.line(0, text(format!("Round r = {} ({}):", round_number(algorithm, k), round.name)));
+    listing.line(0, text(format!("Round r = {} ({}):", round_number(algorithm, k), round.name)));
     if !round.doc.is_empty() {
-        page.prose(1, &round.doc);
+        listing.prose(1, &round.doc);
     }
-    page.line(1, text("S_p^r:"));
+    listing.line(1, text("S_p^r:"));
     match &round.send.body {
-        Ok(body) => of_send(algorithm, round).sending(page, 2, body),
-        Err(reason) => page.prose(2, &format!("native code: {reason}")),
+        Ok(body) => of_send(algorithm, round).sending(listing, 2, body),
+        Err(reason) => listing.prose(2, &format!("native code: {reason}")),
     }
-    page.line(1, text("T_p^r:"));
+    listing.line(1, text("T_p^r:"));
     match &round.update.body {
-        Ok(body) if body.node == Node::Unit => page.line(2, text("do nothing")),
-        Ok(body) => of_update(algorithm, round, &round.update).statement(page, 2, body),
-        Err(reason) => page.prose(2, &format!("native code: {reason}")),
+        Ok(body) if body.node == ExprNode::Unit => listing.line(2, text("do nothing")),
+        Ok(body) => of_update(algorithm, round, &round.update).statement(listing, 2, body),
+        Err(reason) => listing.prose(2, &format!("native code: {reason}")),
     }
     if let Some(f) = &round.ready {
-        page.line(1, of_update(algorithm, round, f).advancing(f));
+        listing.line(1, of_update(algorithm, round, f).advancing(f));
     }
-    page.blank();
+    listing.blank();
 }

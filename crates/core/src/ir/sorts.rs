@@ -17,7 +17,7 @@ mod tests;
 mod ty;
 pub mod typing;
 
-use super::{Algorithm, Arm, Expr, Function, Kind, Lambda, Node, Op, Pos, Speaks};
+use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind};
 use crate::datum::Sort;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -53,7 +53,7 @@ pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
     for function in algorithm.all_functions_mut() {
         if let Ok(body) = &mut function.body {
             body.walk_mut(&mut |e| {
-                if let Node::Lambda(l) = &mut e.node {
+                if let ExprNode::Lambda(l) = &mut e.node {
                     l.sorts = solved.next().expect("inference meets every closure once, in the order of `walk_mut`");
                 }
             });
@@ -195,7 +195,7 @@ impl<'a> Inference<'a> {
         sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message)).for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
         let mut signatures = BTreeMap::new();
-        let helpers = algorithm.specs.iter().filter(|s| s.kind == Kind::Helper).map(|s| &s.function);
+        let helpers = algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function);
         for f in algorithm.functions.iter().chain(helpers) {
             let params = f.params.iter().map(|p| if p == "self" { Ty::of(&algorithm.state) } else { solver.fresh() }).collect();
             signatures.insert(f.name.clone(), Signature { generics: vec![], params, result: solver.fresh() });
@@ -263,7 +263,7 @@ impl<'a> Inference<'a> {
         }
         for spec in &a.specs {
             let params = match (&spec.kind, spec.speaks) {
-                (Kind::Helper, _) => self.signatures[&spec.function.name].params.clone(),
+                (SpecKind::Helper, _) => self.signatures[&spec.function.name].params.clone(),
                 (_, Speaks::State) => vec![Ty::System],
                 (_, Speaks::Step) => vec![Ty::System, Ty::System],
                 (_, Speaks::Heard) => vec![Ty::HeardOf],
@@ -350,30 +350,30 @@ impl<'a> Inference<'a> {
         Ok(ty)
     }
 
-    fn node(&mut self, node: &'a Node) -> Inferred<Ty> {
+    fn node(&mut self, node: &'a ExprNode) -> Inferred<Ty> {
         Ok(match node {
-            Node::Nat(k) => self.literal(*k),
-            Node::Bool(_) => Ty::Bool,
-            Node::Unit => Ty::Unit,
-            Node::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
+            ExprNode::Nat(k) => self.literal(*k),
+            ExprNode::Bool(_) => Ty::Bool,
+            ExprNode::Unit => Ty::Unit,
+            ExprNode::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
                 Some((_, ty)) => ty.clone(),
                 None => return self.fail(format!("`{name}` is not bound")),
             },
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 let of = self.expr(of)?;
                 self.field(&of, name)?
             }
-            Node::Index(s, i) => {
+            ExprNode::Index(s, i) => {
                 let (s, i) = (self.expr(s)?, self.expr(i)?);
                 self.unify(&s, &Ty::System)?;
                 self.unify(&i, &Ty::Pid)?;
                 self.state.clone()
             }
-            Node::Call(name, args) => {
+            ExprNode::Call(name, args) => {
                 let args = self.args(args)?;
                 self.call(name, &args)?
             }
-            Node::Method(name, receiver, args) => {
+            ExprNode::Method(name, receiver, args) => {
                 let receiver = self.expr(receiver)?;
                 let args = self.args(args)?;
                 match self.solver.resolve(&receiver) {
@@ -386,31 +386,31 @@ impl<'a> Inference<'a> {
                     receiver => self.method(name, &receiver, &args)?,
                 }
             }
-            Node::Op(op, a, b) => {
+            ExprNode::Op(op, a, b) => {
                 let (a, b) = (self.expr(a)?, self.expr(b)?);
                 self.operator(*op, a, b)?
             }
-            Node::Not(e) => {
+            ExprNode::Not(e) => {
                 let ty = self.expr(e)?;
                 self.unify(&ty, &Ty::Bool)?;
                 Ty::Bool
             }
-            Node::Lambda(_) => return self.fail("a closure stands where a value should"),
-            Node::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
-            Node::Variant(name, fields) => self.variant(name, fields)?,
-            Node::Tuple(es) => {
+            ExprNode::Lambda(_) => return self.fail("a closure stands where a value should"),
+            ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
+            ExprNode::Variant(name, fields) => self.variant(name, fields)?,
+            ExprNode::Tuple(es) => {
                 let items: Vec<Ty> = es.iter().map(|e| self.expr(e)).collect::<Inferred<_>>()?;
                 items.iter().for_each(|item| self.demand(Demand::Value, item));
                 Ty::Tuple(items)
             }
-            Node::If(c, a, b) => self.branches(c, a, b)?,
-            Node::LetCond(pat, of) => {
+            ExprNode::If(c, a, b) => self.branches(c, a, b)?,
+            ExprNode::LetCond(pat, of) => {
                 let of = self.expr(of)?;
                 self.pattern(pat, &of)?;
                 Ty::Bool
             }
-            Node::Match(of, arms) => self.arms(of, arms)?,
-            Node::Block(es) => {
+            ExprNode::Match(of, arms) => self.arms(of, arms)?,
+            ExprNode::Block(es) => {
                 let scope = self.vars.len();
                 let mut last = Ty::Unit;
                 for e in es {
@@ -419,12 +419,12 @@ impl<'a> Inference<'a> {
                 self.vars.truncate(scope);
                 last
             }
-            Node::Let(pat, e) => {
+            ExprNode::Let(pat, e) => {
                 let ty = self.expr(e)?;
                 self.pattern(pat, &ty)?;
                 Ty::Unit
             }
-            Node::Set(place, e) => {
+            ExprNode::Set(place, e) => {
                 let (place, e) = (self.expr(place)?, self.expr(e)?);
                 self.unify(&place, &e)?;
                 Ty::Unit
@@ -464,7 +464,7 @@ impl<'a> Inference<'a> {
 
     fn args(&mut self, args: &'a [Expr]) -> Inferred<Vec<Arg>> {
         let one = |e: &'a Expr| match &e.node {
-            Node::Lambda(l) => self.closure(l),
+            ExprNode::Lambda(l) => self.closure(l),
             _ => self.expr(e).map(Arg::Value),
         };
         args.iter().map(one).collect()

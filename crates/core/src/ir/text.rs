@@ -15,7 +15,7 @@
 //! PAT      := _ | NAT | true | false | NAME | (at NAME PAT) | (tp PAT*) | (pv NAME ((FIELD PAT)*)) | (ps NAME ((FIELD PAT)*)) | (or PAT*)
 //! ```
 
-use super::{Arm, Expr, Function, Lambda, Node, Op, Pat, Pos};
+use super::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 use std::fmt::{self, Write as _};
 
 /// Text that is not of the grammar: what was expected and at which byte.
@@ -211,39 +211,39 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
     let Form::List { head, items, at } = form else {
         let text = form.atom()?;
         let node = match (text, number(text)) {
-            (_, Some(k)) => Node::Nat(k),
-            ("true", _) => Node::Bool(true),
-            ("false", _) => Node::Bool(false),
-            _ => Node::Var(text.to_string()),
+            (_, Some(k)) => ExprNode::Nat(k),
+            ("true", _) => ExprNode::Bool(true),
+            ("false", _) => ExprNode::Bool(false),
+            _ => ExprNode::Var(text.to_string()),
         };
         return Ok(Expr::new(node));
     };
     let [first, rest @ ..] = items.as_slice() else { return fail(*at, "an expression, not `()`") };
     let node = match (first.atom()?, rest) {
-        ("unit", []) => Node::Unit,
-        ("field", [e, name]) => Node::Field(boxed(e)?, name.atom()?.to_string()),
-        ("index", [s, i]) => Node::Index(boxed(s)?, boxed(i)?),
-        ("call", [name, args @ ..]) => Node::Call(name.atom()?.to_string(), exprs(args)?),
-        ("method", [name, e, args @ ..]) => Node::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?),
+        ("unit", []) => ExprNode::Unit,
+        ("field", [e, name]) => ExprNode::Field(boxed(e)?, name.atom()?.to_string()),
+        ("index", [s, i]) => ExprNode::Index(boxed(s)?, boxed(i)?),
+        ("call", [name, args @ ..]) => ExprNode::Call(name.atom()?.to_string(), exprs(args)?),
+        ("method", [name, e, args @ ..]) => ExprNode::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?),
         ("op", [symbol, a, b]) => match Op::from_symbol(symbol.atom()?) {
-            Some(op) => Node::Op(op, boxed(a)?, boxed(b)?),
+            Some(op) => ExprNode::Op(op, boxed(a)?, boxed(b)?),
             None => return fail(symbol.at(), "an operator"),
         },
-        ("not", [e]) => Node::Not(boxed(e)?),
+        ("not", [e]) => ExprNode::Not(boxed(e)?),
         ("lam", [params, body]) => {
             let params = params.list()?.iter().map(param).collect::<Result<_, _>>()?;
-            Node::Lambda(Lambda { params, body: boxed(body)?, sorts: vec![] })
+            ExprNode::Lambda(Lambda { params, body: boxed(body)?, sorts: vec![] })
         }
-        ("struct", [name, fields]) => Node::Struct(name.atom()?.to_string(), named(fields, expr)?, None),
-        ("struct", [name, fields, base]) => Node::Struct(name.atom()?.to_string(), named(fields, expr)?, Some(boxed(base)?)),
-        ("variant", [name, fields]) => Node::Variant(name.atom()?.to_string(), named(fields, expr)?),
-        ("tuple", es) => Node::Tuple(exprs(es)?),
-        ("if", [c, a, b]) => Node::If(boxed(c)?, boxed(a)?, boxed(b)?),
-        ("letc", [p, e]) => Node::LetCond(pat(p)?, boxed(e)?),
-        ("match", [e, arms @ ..]) => Node::Match(boxed(e)?, arms.iter().map(arm).collect::<Result<_, _>>()?),
-        ("block", es) => Node::Block(exprs(es)?),
-        ("let", [p, e]) => Node::Let(pat(p)?, boxed(e)?),
-        ("set", [p, e]) => Node::Set(boxed(p)?, boxed(e)?),
+        ("struct", [name, fields]) => ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, None),
+        ("struct", [name, fields, base]) => ExprNode::Struct(name.atom()?.to_string(), named(fields, expr)?, Some(boxed(base)?)),
+        ("variant", [name, fields]) => ExprNode::Variant(name.atom()?.to_string(), named(fields, expr)?),
+        ("tuple", es) => ExprNode::Tuple(exprs(es)?),
+        ("if", [c, a, b]) => ExprNode::If(boxed(c)?, boxed(a)?, boxed(b)?),
+        ("letc", [p, e]) => ExprNode::LetCond(pat(p)?, boxed(e)?),
+        ("match", [e, arms @ ..]) => ExprNode::Match(boxed(e)?, arms.iter().map(arm).collect::<Result<_, _>>()?),
+        ("block", es) => ExprNode::Block(exprs(es)?),
+        ("let", [p, e]) => ExprNode::Let(pat(p)?, boxed(e)?),
+        ("set", [p, e]) => ExprNode::Set(boxed(p)?, boxed(e)?),
         (other, _) => return fail(*at, format!("a known form with its parts, not `{other}` with {} parts", rest.len())),
     };
     Ok(Expr { node, at: *head })
@@ -324,37 +324,37 @@ fn write_expr(out: &mut String, e: &Expr) {
         out.push(')');
     };
     match &e.node {
-        Node::Nat(k) => {
+        ExprNode::Nat(k) => {
             let _ = write!(out, "{k}");
         }
-        Node::Bool(b) => {
+        ExprNode::Bool(b) => {
             let _ = write!(out, "{b}");
         }
-        Node::Var(name) => out.push_str(name),
-        Node::Unit => list("unit", &[], &[]),
-        Node::Field(e, name) => {
+        ExprNode::Var(name) => out.push_str(name),
+        ExprNode::Unit => list("unit", &[], &[]),
+        ExprNode::Field(e, name) => {
             let _ = write!(out, "(field{place} ");
             write_expr(out, e);
             let _ = write!(out, " {name})");
         }
-        Node::Index(a, b) => list("index", &[], &[a, b]),
-        Node::Call(name, es) => list("call", &[name], &es.iter().collect::<Vec<_>>()),
-        Node::Method(name, ..) => list("method", &[name], &e.children()),
-        Node::Op(op, a, b) => list("op", &[op.symbol()], &[a, b]),
-        Node::Not(e) => list("not", &[], &[e]),
-        Node::Lambda(l) => {
+        ExprNode::Index(a, b) => list("index", &[], &[a, b]),
+        ExprNode::Call(name, es) => list("call", &[name], &es.iter().collect::<Vec<_>>()),
+        ExprNode::Method(name, ..) => list("method", &[name], &e.children()),
+        ExprNode::Op(op, a, b) => list("op", &[op.symbol()], &[a, b]),
+        ExprNode::Not(e) => list("not", &[], &[e]),
+        ExprNode::Lambda(l) => {
             let params: Vec<String> = l.params.iter().map(print_param).collect();
             list("lam", &[&format!("({})", params.join(" "))], &[&l.body]);
         }
-        Node::Struct(name, fields, base) => {
+        ExprNode::Struct(name, fields, base) => {
             let base: Vec<&Expr> = base.as_deref().into_iter().collect();
             list("struct", &[name, &print_named(fields, print)], &base);
         }
-        Node::Variant(name, fields) => list("variant", &[name, &print_named(fields, print)], &[]),
-        Node::Tuple(es) => list("tuple", &[], &es.iter().collect::<Vec<_>>()),
-        Node::If(c, a, b) => list("if", &[], &[c, a, b]),
-        Node::LetCond(p, e) => list("letc", &[&print_pat(p)], &[e]),
-        Node::Match(e, arms) => {
+        ExprNode::Variant(name, fields) => list("variant", &[name, &print_named(fields, print)], &[]),
+        ExprNode::Tuple(es) => list("tuple", &[], &es.iter().collect::<Vec<_>>()),
+        ExprNode::If(c, a, b) => list("if", &[], &[c, a, b]),
+        ExprNode::LetCond(p, e) => list("letc", &[&print_pat(p)], &[e]),
+        ExprNode::Match(e, arms) => {
             let _ = write!(out, "(match{place} ");
             write_expr(out, e);
             for arm in arms {
@@ -367,9 +367,9 @@ fn write_expr(out: &mut String, e: &Expr) {
             }
             out.push(')');
         }
-        Node::Block(es) => list("block", &[], &es.iter().collect::<Vec<_>>()),
-        Node::Let(p, e) => list("let", &[&print_pat(p)], &[e]),
-        Node::Set(p, e) => list("set", &[], &[p, e]),
+        ExprNode::Block(es) => list("block", &[], &es.iter().collect::<Vec<_>>()),
+        ExprNode::Let(p, e) => list("let", &[&print_pat(p)], &[e]),
+        ExprNode::Set(p, e) => list("set", &[], &[p, e]),
     }
 }
 

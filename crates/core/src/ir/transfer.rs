@@ -29,7 +29,7 @@ mod handed;
 mod tests;
 mod trend;
 
-use super::{Algorithm, Boundary, Expr, Kind, Node, Op, Pat, Speaks, SpecText};
+use super::{Algorithm, Boundary, Expr, ExprNode, Op, Pat, Speaks, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use trend::trend;
@@ -78,7 +78,7 @@ pub fn transfers(algorithm: &Algorithm) -> Vec<(&SpecText, Transfer)> {
 }
 
 fn claims(algorithm: &Algorithm) -> impl Iterator<Item = &SpecText> {
-    algorithm.specs.iter().filter(|s| matches!(s.kind, Kind::Property | Kind::Termination | Kind::Invariant(_)))
+    algorithm.specs.iter().filter(|s| matches!(s.kind, SpecKind::Property | SpecKind::Termination | SpecKind::Invariant(_)))
 }
 
 /// The names of the properties that can be asked of what applications are told, which is the outputs and not the rest of a state. They hold of
@@ -87,7 +87,7 @@ pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
     let reading = Reading { unequal: BTreeSet::new(), ..Reading::new(algorithm) };
     let is_told = |spec: &&SpecText| {
         let Ok(body) = flat::flat(algorithm, &spec.function) else { return false };
-        spec.kind == Kind::Property && reading.transfer(spec).holds() && handed::reads_only_outputs(&reading.claim(spec), &body)
+        spec.kind == SpecKind::Property && reading.transfer(spec).holds() && handed::reads_only_outputs(&reading.claim(spec), &body)
     };
     algorithm.specs.iter().filter(is_told).map(|spec| spec.name.clone()).collect()
 }
@@ -115,7 +115,7 @@ impl<'a> Reading<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
         let fields = algorithm.fields.iter().map(|f| f.name);
         let constant = fields.filter(|f| !algorithm.rounds.iter().any(|r| assigns(&r.update, f))).collect();
-        let once = algorithm.specs.iter().filter(|s| s.kind == Kind::Property && s.speaks == Speaks::Step);
+        let once = algorithm.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step);
         let once = once.filter_map(|s| Some((set_once(s, &flat::flat(algorithm, &s.function).ok()?)?, s.name.clone()))).collect();
         Reading { algorithm, constant, once, unequal: handed::unequal(algorithm) }
     }
@@ -132,18 +132,18 @@ impl<'a> Reading<'a> {
         let claim = self.claim(spec);
         let one_round = self.algorithm.rounds.len() == 1;
         let everywhere = match &spec.kind {
-            Kind::Invariant(Boundary::Before(_)) => one_round,
-            Kind::Invariant(Boundary::Phase) => one_round,
+            SpecKind::Invariant(Boundary::Before(_)) => one_round,
+            SpecKind::Invariant(Boundary::Phase) => one_round,
             _ => true,
         };
         let relied_on = handed::relied_on(&claim, spec, &body);
         let trend = trend(&claim, &body, &[]);
         let once = || Transfer::Outputs { once: claim.outputs(&body) };
         let own_rounds = match (&spec.kind, spec.speaks) {
-            (Kind::Termination, Speaks::State) if trend.grows => once(),
-            (Kind::Property | Kind::Invariant(_), Speaks::State | Speaks::Step) if claim.is_local(&body) => Transfer::Local,
-            (Kind::Property | Kind::Invariant(_), Speaks::State) if trend.shrinks && everywhere => once(),
-            (Kind::Property | Kind::Invariant(_), Speaks::State) if trend.shrinks => {
+            (SpecKind::Termination, Speaks::State) if trend.grows => once(),
+            (SpecKind::Property | SpecKind::Invariant(_), Speaks::State | Speaks::Step) if claim.is_local(&body) => Transfer::Local,
+            (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks && everywhere => once(),
+            (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks => {
                 Transfer::LockStep { reason: "it holds before some rounds of a phase, and processes are before different ones".into() }
             }
             (_, Speaks::Step) => Transfer::LockStep { reason: "it speaks of a round that several processes take at once".into() },
@@ -171,12 +171,12 @@ fn assigns(update: &super::Function, field: &str) -> bool {
     let Ok(body) = &update.body else { return true };
     let state = update.params.first();
     let touches = |place: &Expr| match &place.node {
-        Node::Var(name) => Some(name) == state,
-        _ => place.any(&|e| matches!(&e.node, Node::Field(_, name) if name == field)),
+        ExprNode::Var(name) => Some(name) == state,
+        _ => place.any(&|e| matches!(&e.node, ExprNode::Field(_, name) if name == field)),
     };
     body.any(&|e| match &e.node {
-        Node::Set(place, _) => touches(place),
-        Node::Method(name, place, _) => matches!(name.as_str(), "insert" | "remove") && touches(place),
+        ExprNode::Set(place, _) => touches(place),
+        ExprNode::Method(name, place, _) => matches!(name.as_str(), "insert" | "remove") && touches(place),
         _ => false,
     })
 }
@@ -185,19 +185,19 @@ fn assigns(update: &super::Function, field: &str) -> bool {
 /// `old[i].f.is_none() || ..`, which is the same.
 fn set_once(spec: &SpecText, body: &Expr) -> Option<String> {
     let [old, new] = spec.function.params.as_slice() else { return None };
-    let Node::Method(name, _, args) = &body.node else { return None };
-    let [Expr { node: Node::Lambda(l), .. }] = args.as_slice() else { return None };
+    let ExprNode::Method(name, _, args) = &body.node else { return None };
+    let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return None };
     let [(Pat::Bind(i), _)] = l.params.as_slice() else { return None };
     let of = |e: &Expr, system: &str| match &e.node {
-        Node::Field(state, field) => match &state.node {
-            Node::Index(s, p) if s.node == Node::Var(system.into()) && p.node == Node::Var(i.clone()) => Some(field.clone()),
+        ExprNode::Field(state, field) => match &state.node {
+            ExprNode::Index(s, p) if s.node == ExprNode::Var(system.into()) && p.node == ExprNode::Var(i.clone()) => Some(field.clone()),
             _ => None,
         },
         _ => None,
     };
     let alternatives = handed::alternatives(&l.body, true);
-    let [(unset, holds), (Expr { node: Node::Op(Op::Eq, a, b), .. }, true)] = alternatives.as_slice() else { return None };
-    let Node::Method(asks, before, _) = &unset.node else { return None };
+    let [(unset, holds), (Expr { node: ExprNode::Op(Op::Eq, a, b), .. }, true)] = alternatives.as_slice() else { return None };
+    let ExprNode::Method(asks, before, _) = &unset.node else { return None };
     let field = of(before, old)?;
     let fits = |a: &Expr, b: &Expr| of(a, new).as_ref() == Some(&field) && of(b, old).as_ref() == Some(&field);
     let right = name == "forall" && asks == if *holds { "is_none" } else { "is_some" } && (fits(a, b) || fits(b, a));
@@ -227,14 +227,14 @@ enum Look<'e> {
 
 impl Claim<'_> {
     fn is_system(&self, e: &Expr) -> bool {
-        matches!(&e.node, Node::Var(name) if self.systems.contains(name))
+        matches!(&e.node, ExprNode::Var(name) if self.systems.contains(name))
     }
 
     /// The process and the field that `s[i].f` reads.
     fn field<'e>(&self, e: &'e Expr) -> Option<(&'e Expr, &'e str)> {
-        let Node::Field(state, field) = &e.node else { return None };
+        let ExprNode::Field(state, field) = &e.node else { return None };
         match &state.node {
-            Node::Index(s, p) if self.is_system(s) => Some((p, field)),
+            ExprNode::Index(s, p) if self.is_system(s) => Some((p, field)),
             _ => None,
         }
     }
@@ -248,13 +248,13 @@ impl Claim<'_> {
             return self.looks(process, see);
         }
         match &e.node {
-            Node::Method(name, s, args) if self.is_system(s) => {
+            ExprNode::Method(name, s, args) if self.is_system(s) => {
                 if !FIXED.contains(&name.as_str()) && !OVER_PROCESSES.contains(&name.as_str()) {
                     see(Look::Moment(name));
                 }
                 args.iter().for_each(|arg| self.looks(arg, see));
             }
-            Node::Var(_) if self.is_system(e) => see(Look::Whole),
+            ExprNode::Var(_) if self.is_system(e) => see(Look::Whole),
             _ => e.children().into_iter().for_each(|child| self.looks(child, see)),
         }
     }
@@ -262,9 +262,9 @@ impl Claim<'_> {
     /// Whether the formula is a conjunction of claims about one process each.
     fn is_local(&self, e: &Expr) -> bool {
         match &e.node {
-            Node::Op(Op::And, a, b) => self.is_local(a) && self.is_local(b),
-            Node::Method(name, s, args) if name == "forall" && self.is_system(s) => match args.as_slice() {
-                [Expr { node: Node::Lambda(l), .. }] => match l.params.as_slice() {
+            ExprNode::Op(Op::And, a, b) => self.is_local(a) && self.is_local(b),
+            ExprNode::Method(name, s, args) if name == "forall" && self.is_system(s) => match args.as_slice() {
+                [Expr { node: ExprNode::Lambda(l), .. }] => match l.params.as_slice() {
                     [(Pat::Bind(i), _)] => self.speaks_of(&l.body, Some(i)),
                     _ => self.speaks_of(&l.body, None),
                 },
@@ -276,7 +276,7 @@ impl Claim<'_> {
     fn speaks_of(&self, e: &Expr, only: Option<&String>) -> bool {
         let mut alone = true;
         self.looks(e, &mut |look| {
-            alone &= matches!(look, Look::Field(Expr { node: Node::Var(p), .. }, _) if Some(p) == only);
+            alone &= matches!(look, Look::Field(Expr { node: ExprNode::Var(p), .. }, _) if Some(p) == only);
         });
         alone
     }

@@ -1,37 +1,37 @@
-//! Visiting and changing trees: the only place that knows the children of every [`Node`].
+//! Visiting and changing trees: the only place that knows the children of every [`ExprNode`].
 
-use super::{Expr, Node};
+use super::{Expr, ExprNode};
 
 impl Expr {
     /// The direct children, in the order of evaluation.
     pub fn children(&self) -> Vec<&Expr> {
         match &self.node {
-            Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) => vec![],
-            Node::Field(e, _) | Node::Not(e) | Node::LetCond(_, e) | Node::Let(_, e) => vec![e],
-            Node::Index(a, b) | Node::Op(_, a, b) | Node::Set(a, b) => vec![a, b],
-            Node::Call(_, es) | Node::Tuple(es) | Node::Block(es) => es.iter().collect(),
-            Node::Method(_, e, es) => std::iter::once(&**e).chain(es).collect(),
-            Node::Lambda(l) => vec![&l.body],
-            Node::Struct(_, fs, base) => fs.iter().map(|(_, e)| e).chain(base.as_deref()).collect(),
-            Node::Variant(_, fs) => fs.iter().map(|(_, e)| e).collect(),
-            Node::If(c, a, b) => vec![c, a, b],
-            Node::Match(e, arms) => std::iter::once(&**e).chain(arms.iter().flat_map(|a| a.guard.iter().chain([&a.body]))).collect(),
+            ExprNode::Nat(_) | ExprNode::Bool(_) | ExprNode::Unit | ExprNode::Var(_) => vec![],
+            ExprNode::Field(e, _) | ExprNode::Not(e) | ExprNode::LetCond(_, e) | ExprNode::Let(_, e) => vec![e],
+            ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
+            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => es.iter().collect(),
+            ExprNode::Method(_, e, es) => std::iter::once(&**e).chain(es).collect(),
+            ExprNode::Lambda(l) => vec![&l.body],
+            ExprNode::Struct(_, fs, base) => fs.iter().map(|(_, e)| e).chain(base.as_deref()).collect(),
+            ExprNode::Variant(_, fs) => fs.iter().map(|(_, e)| e).collect(),
+            ExprNode::If(c, a, b) => vec![c, a, b],
+            ExprNode::Match(e, arms) => std::iter::once(&**e).chain(arms.iter().flat_map(|a| a.guard.iter().chain([&a.body]))).collect(),
         }
     }
 
     /// The direct children, to be changed.
     pub fn children_mut(&mut self) -> Vec<&mut Expr> {
         match &mut self.node {
-            Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) => vec![],
-            Node::Field(e, _) | Node::Not(e) | Node::LetCond(_, e) | Node::Let(_, e) => vec![e],
-            Node::Index(a, b) | Node::Op(_, a, b) | Node::Set(a, b) => vec![a, b],
-            Node::Call(_, es) | Node::Tuple(es) | Node::Block(es) => es.iter_mut().collect(),
-            Node::Method(_, e, es) => std::iter::once(&mut **e).chain(es).collect(),
-            Node::Lambda(l) => vec![&mut l.body],
-            Node::Struct(_, fs, base) => fs.iter_mut().map(|(_, e)| e).chain(base.as_deref_mut()).collect(),
-            Node::Variant(_, fs) => fs.iter_mut().map(|(_, e)| e).collect(),
-            Node::If(c, a, b) => vec![c, a, b],
-            Node::Match(e, arms) => {
+            ExprNode::Nat(_) | ExprNode::Bool(_) | ExprNode::Unit | ExprNode::Var(_) => vec![],
+            ExprNode::Field(e, _) | ExprNode::Not(e) | ExprNode::LetCond(_, e) | ExprNode::Let(_, e) => vec![e],
+            ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
+            ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => es.iter_mut().collect(),
+            ExprNode::Method(_, e, es) => std::iter::once(&mut **e).chain(es).collect(),
+            ExprNode::Lambda(l) => vec![&mut l.body],
+            ExprNode::Struct(_, fs, base) => fs.iter_mut().map(|(_, e)| e).chain(base.as_deref_mut()).collect(),
+            ExprNode::Variant(_, fs) => fs.iter_mut().map(|(_, e)| e).collect(),
+            ExprNode::If(c, a, b) => vec![c, a, b],
+            ExprNode::Match(e, arms) => {
                 std::iter::once(&mut **e).chain(arms.iter_mut().flat_map(|a| a.guard.iter_mut().chain([&mut a.body]))).collect()
             }
         }

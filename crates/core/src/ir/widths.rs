@@ -10,7 +10,7 @@
 //! `usize` and `u64` stay as they are: numbers are theirs where nothing else is said. So for most texts there is no other form.
 
 use super::sorts::{SortError, calculates, numbers};
-use super::{Algorithm, Expr, Node, Op};
+use super::{Algorithm, Expr, ExprNode, Op};
 use crate::datum::Sort;
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ pub fn counts_in_words(algorithm: &Algorithm) -> Result<bool, SortError> {
     for body in algorithm.all_functions().take(functions).filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
             let sort = if calculates(&e.node) { numbers.next() } else { None };
-            let grows = matches!(e.node, Node::Op(Op::Add | Op::Sub | Op::Mul, ..));
+            let grows = matches!(e.node, ExprNode::Op(Op::Add | Op::Sub | Op::Mul, ..));
             found |= grows && matches!(sort, Some(Sort::Word("u32" | "u64" | "i32" | "i64")));
         });
     }
@@ -75,10 +75,10 @@ fn name_words(e: &mut Expr, numbers: &mut impl Iterator<Item = Sort>) {
     let sort = calculates(&e.node).then(|| numbers.next().expect("inference meets every calculation once, in the order of `walk`"));
     e.children_mut().into_iter().for_each(|child| name_words(child, numbers));
     // Of natural numbers literals are what they are, and the difference that ends at zero has no width.
-    let matters = |sort: &Sort| matches!(e.node, Node::Op(..)) || sort.range().is_some_and(|range| *range.start() < 0);
+    let matters = |sort: &Sort| matches!(e.node, ExprNode::Op(..)) || sort.range().is_some_and(|range| *range.start() < 0);
     if let Some(Sort::Word(word)) = sort.filter(|sort| is_named(sort) && matters(sort)) {
-        let inner = std::mem::replace(&mut e.node, Node::Unit);
-        e.node = Node::Call(format!("{CALL}{word}"), vec![Expr { node: inner, at: e.at }]);
+        let inner = std::mem::replace(&mut e.node, ExprNode::Unit);
+        e.node = ExprNode::Call(format!("{CALL}{word}"), vec![Expr { node: inner, at: e.at }]);
     }
 }
 

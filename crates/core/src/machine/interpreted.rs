@@ -15,7 +15,7 @@ mod words;
 use crate::datum::{Datum, Sort, leak_names};
 use crate::heard_of::HeardOfData;
 use crate::ir::sorts::SortError;
-use crate::ir::{Algorithm, Expr, Function, Lambda, Node, Op, Pat, widths};
+use crate::ir::{Algorithm, Expr, ExprNode, Function, Lambda, Op, Pat, widths};
 use crate::machine::{Machine, Moment, Stuck, Subject};
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Progress};
@@ -220,35 +220,35 @@ impl<'a> Frame<'a> {
 
     fn eval(&mut self, e: &'a Expr) -> Result<Val, Stuck> {
         Ok(match &e.node {
-            Node::Nat(k) => Val::Data(Datum::Nat(*k)),
-            Node::Bool(b) => boolean(*b),
-            Node::Unit => UNIT,
-            Node::Var(name) => self.lookup(name)?.clone(),
-            Node::Field(of, name) => {
+            ExprNode::Nat(k) => Val::Data(Datum::Nat(*k)),
+            ExprNode::Bool(b) => boolean(*b),
+            ExprNode::Unit => UNIT,
+            ExprNode::Var(name) => self.lookup(name)?.clone(),
+            ExprNode::Field(of, name) => {
                 let of = self.eval(of)?.data()?;
                 let value = of.field(name).ok_or_else(|| Stuck::Sort(format!("{of} has no field `{name}`")))?;
                 Val::Data(value.clone())
             }
-            Node::Index(s, i) => {
+            ExprNode::Index(s, i) => {
                 let (s, i) = (self.eval(s)?, self.eval(i)?.pid()?);
                 let Val::System(k) = s else { return Err(Stuck::Sort("only a system is indexed".into())) };
                 let system = self.system(k)?;
                 Val::Data(methods::state(system, &system.now, i)?)
             }
-            Node::Call(name, args) => self.free_call(name, args)?,
-            Node::Method(name, receiver, args) => self.method(name, receiver, args)?,
-            Node::Op(Op::And, a, b) => boolean(self.condition(a)? && self.condition(b)?),
-            Node::Op(Op::Or, a, b) => boolean(self.condition(a)? || self.condition(b)?),
-            Node::Op(op, a, b) => {
+            ExprNode::Call(name, args) => self.free_call(name, args)?,
+            ExprNode::Method(name, receiver, args) => self.method(name, receiver, args)?,
+            ExprNode::Op(Op::And, a, b) => boolean(self.condition(a)? && self.condition(b)?),
+            ExprNode::Op(Op::Or, a, b) => boolean(self.condition(a)? || self.condition(b)?),
+            ExprNode::Op(op, a, b) => {
                 let (a, b) = (self.eval(a)?, self.eval(b)?);
                 operate(*op, a, b)?
             }
-            Node::Not(e) => boolean(!self.eval(e)?.bool()?),
-            Node::Lambda(_) => return Err(Stuck::Sort("a closure stands where a value should".into())),
-            Node::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
-            Node::Variant(name, fields) => self.variant(name, fields)?,
-            Node::Tuple(es) => Val::Data(Datum::tuple(es.iter().map(|e| self.eval(e)?.data()).collect::<Result<_, _>>()?)),
-            Node::If(c, a, b) => {
+            ExprNode::Not(e) => boolean(!self.eval(e)?.bool()?),
+            ExprNode::Lambda(_) => return Err(Stuck::Sort("a closure stands where a value should".into())),
+            ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
+            ExprNode::Variant(name, fields) => self.variant(name, fields)?,
+            ExprNode::Tuple(es) => Val::Data(Datum::tuple(es.iter().map(|e| self.eval(e)?.data()).collect::<Result<_, _>>()?)),
+            ExprNode::If(c, a, b) => {
                 let scope = self.vars.len();
                 let holds = self.condition(c)?;
                 if !holds {
@@ -258,8 +258,8 @@ impl<'a> Frame<'a> {
                 self.vars.truncate(scope);
                 result?
             }
-            Node::LetCond(..) => boolean(self.condition(e)?),
-            Node::Match(of, arms) => {
+            ExprNode::LetCond(..) => boolean(self.condition(e)?),
+            ExprNode::Match(of, arms) => {
                 let of = self.eval(of)?;
                 let scope = self.vars.len();
                 for arm in arms {
@@ -272,7 +272,7 @@ impl<'a> Frame<'a> {
                 }
                 return Err(Stuck::NoArm);
             }
-            Node::Block(es) => {
+            ExprNode::Block(es) => {
                 let scope = self.vars.len();
                 let mut last = UNIT;
                 for e in es {
@@ -281,14 +281,14 @@ impl<'a> Frame<'a> {
                 self.vars.truncate(scope);
                 last
             }
-            Node::Let(pat, e) => {
+            ExprNode::Let(pat, e) => {
                 let value = self.eval(e)?;
                 if !self.bind(pat, value)? {
                     return Err(Stuck::NoArm);
                 }
                 UNIT
             }
-            Node::Set(place, e) => {
+            ExprNode::Set(place, e) => {
                 let value = self.eval(e)?;
                 self.assign(place, value)?;
                 UNIT
@@ -299,11 +299,11 @@ impl<'a> Frame<'a> {
     /// Evaluates a condition; `let` patterns in it bind for what follows, up to the end of the enclosing `if`.
     fn condition(&mut self, e: &'a Expr) -> Result<bool, Stuck> {
         match &e.node {
-            Node::LetCond(pat, of) => {
+            ExprNode::LetCond(pat, of) => {
                 let of = self.eval(of)?;
                 self.bind(pat, of)
             }
-            Node::Op(Op::And, a, b) => Ok(self.condition(a)? && self.condition(b)?),
+            ExprNode::Op(Op::And, a, b) => Ok(self.condition(a)? && self.condition(b)?),
             _ => self.eval(e)?.bool(),
         }
     }
@@ -319,12 +319,12 @@ impl<'a> Frame<'a> {
 
     fn assign(&mut self, place: &'a Expr, value: Val) -> Result<(), Stuck> {
         match &place.node {
-            Node::Var(name) => {
-                let slot = self.vars.iter_mut().rev().find(|(n, _)| n == name);
-                slot.ok_or_else(|| Stuck::Sort(format!("`{name}` is not bound")))?.1 = value;
+            ExprNode::Var(name) => {
+                let target = self.vars.iter_mut().rev().find(|(n, _)| n == name);
+                target.ok_or_else(|| Stuck::Sort(format!("`{name}` is not bound")))?.1 = value;
                 Ok(())
             }
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 let whole = self.eval(of)?.data()?.with_field(name, value.data()?);
                 let whole = whole.ok_or_else(|| Stuck::Sort(format!("no field `{name}`")))?;
                 self.assign(of, Val::Data(whole))

@@ -15,7 +15,7 @@ use crate::ir::Op;
 use crate::machine::Stuck;
 
 /// The number of a variable on the stack of a function.
-pub(super) type Slot = u32;
+pub(super) type Local = u32;
 
 /// The number of a variable that is bound by going through processes or messages: it only says which one it is, so no value is made for it.
 pub(super) type Register = u32;
@@ -31,7 +31,7 @@ pub(super) struct Place {
 /// Where a [`Place`] begins. Systems and heard-of sets are known by their number among the arguments of a specification function.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Root {
-    Slot(Slot),
+    Local(Local),
     /// The state of the process that takes the step.
     Process,
     /// The parameters of the instance.
@@ -50,7 +50,7 @@ pub(super) enum Root {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Who {
     Register(Register),
-    Slot(Slot),
+    Local(Local),
 }
 
 /// An expression.
@@ -114,7 +114,7 @@ pub(super) struct Arm {
 /// What an assignment changes: a variable, or a field in it.
 #[derive(Clone, Debug)]
 pub(super) struct Target {
-    pub(super) slot: Slot,
+    pub(super) local: Local,
     pub(super) fields: Box<[u32]>,
 }
 
@@ -129,8 +129,8 @@ pub(super) enum Change {
 #[derive(Clone, Debug)]
 pub(super) enum Pattern {
     Wild,
-    Bind(Slot),
-    At(Slot, Box<Pattern>),
+    Bind(Local),
+    At(Local, Box<Pattern>),
     Nat(u64),
     Bool(bool),
     None,

@@ -7,11 +7,11 @@ mod methods;
 mod patterns;
 mod total;
 
-use super::code::{Code, Count, Each, Filter, Lambda, Make, Messages, Place, Register, Root, Slot, Target, Test, Who};
+use super::code::{Code, Count, Each, Filter, Lambda, Local, Make, Messages, Place, Register, Root, Target, Test, Who};
 use super::value::{AnyValue, Bare};
 use crate::datum::Sort;
 use crate::ir::sorts::{SortError, Ty, types};
-use crate::ir::{self, Algorithm, Expr, Function, Node, Op, Pat};
+use crate::ir::{self, Algorithm, Expr, ExprNode, Function, Op, Pat};
 use crate::machine::Stuck;
 use std::collections::BTreeMap;
 use total::Total;
@@ -26,7 +26,7 @@ fn wrong<T>(what: String) -> Resolved<T> {
 #[derive(Clone, Debug)]
 pub(super) struct Routine {
     /// How many variables it has at most; its arguments are the first.
-    pub(super) slots: usize,
+    pub(super) locals: usize,
     pub(super) registers: usize,
     /// Whether it may look at first states.
     pub(super) looks_back: bool,
@@ -36,7 +36,7 @@ pub(super) struct Routine {
 /// What a name stands for. Contexts, systems and heard-of sets are no values: which one is meant is known from the text.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Binding {
-    Slot(Slot),
+    Local(Local),
     /// A process that is gone through.
     Pid(Register),
     /// A message that is gone through, or a part of it.
@@ -51,7 +51,7 @@ pub(super) enum Binding {
     /// The mailbox of the round.
     Mailbox,
     /// A mailbox that the text has made of it, in a variable.
-    MadeMailbox(Slot),
+    MadeMailbox(Local),
 }
 
 /// A parameter of a function to be resolved: a value is given when it is called, the others are known.
@@ -105,8 +105,8 @@ pub(super) struct Resolver<'a> {
     sorts: BTreeMap<&'a str, &'a Sort>,
     scope: Vec<(&'a str, Binding)>,
     /// How many variables and registers are in use, and how many were at most.
-    next: (Slot, Register),
-    most: (Slot, Register),
+    next: (Local, Register),
+    most: (Local, Register),
     total: Total,
     /// Whether the function that is being resolved may look at first states.
     looks_back: bool,
@@ -122,7 +122,7 @@ impl<'a> Resolver<'a> {
         let mut types = BTreeMap::new();
         for body in algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()) {
             body.walk(&mut |e| {
-                if !matches!(e.node, Node::Lambda(_)) {
+                if !matches!(e.node, ExprNode::Lambda(_)) {
                     types.extend(of_all.next().map(|ty| (std::ptr::from_ref(e), ty)));
                 }
             });
@@ -153,7 +153,7 @@ impl<'a> Resolver<'a> {
     /// The helpers that the functions resolved so far call.
     pub(super) fn into_helpers(self) -> Vec<Routine> {
         let missing = || Routine {
-            slots: 0,
+            locals: 0,
             registers: 0,
             looks_back: false,
             body: Code::Stuck(Box::new(Stuck::Sort("a helper that calls itself".into()))),
@@ -174,8 +174,8 @@ impl<'a> Resolver<'a> {
             Ok(body) => {
                 for (name, param) in function.params.iter().zip(params) {
                     let binding = match param {
-                        Param::Value => Binding::Slot(self.slot()),
-                        Param::MadeMailbox => Binding::MadeMailbox(self.slot()),
+                        Param::Value => Binding::Local(self.local()),
+                        Param::MadeMailbox => Binding::MadeMailbox(self.local()),
                         Param::Known(binding) => binding.clone(),
                     };
                     self.scope.push((name, binding));
@@ -184,13 +184,13 @@ impl<'a> Resolver<'a> {
             }
         };
         // Also where there is no text the arguments have a place.
-        let (slots, registers) = self.most;
-        let slots = (slots as usize).max(params.iter().filter(|param| !matches!(param, Param::Known(_))).count());
+        let (locals, registers) = self.most;
+        let locals = (locals as usize).max(params.iter().filter(|param| !matches!(param, Param::Known(_))).count());
         (self.scope, self.next, self.most) = outer;
-        Routine { slots, registers: registers as usize, looks_back: std::mem::replace(&mut self.looks_back, outer_looks_back), body }
+        Routine { locals, registers: registers as usize, looks_back: std::mem::replace(&mut self.looks_back, outer_looks_back), body }
     }
 
-    fn slot(&mut self) -> Slot {
+    fn local(&mut self) -> Local {
         self.next.0 += 1;
         self.most.0 = self.most.0.max(self.next.0);
         self.next.0 - 1
@@ -229,14 +229,14 @@ impl<'a> Resolver<'a> {
 
     fn resolved(&mut self, e: &'a Expr) -> Resolved<Term> {
         Ok(match &e.node {
-            Node::Nat(k) => match i64::try_from(*k) {
+            ExprNode::Nat(k) => match i64::try_from(*k) {
                 Ok(k) if is_signed(&self.ty(e)) => Term::Code(Code::Value(AnyValue::bare(Bare::Int(k)))),
                 _ => Term::Count(Count::Number(*k)),
             },
-            Node::Bool(b) => Term::Test(Test::Always(*b)),
-            Node::Unit => Term::Code(Code::Value(AnyValue::UNIT)),
-            Node::Var(name) => Term::Code(match self.lookup(name)? {
-                Binding::Slot(slot) | Binding::MadeMailbox(slot) => read(Root::Slot(slot)),
+            ExprNode::Bool(b) => Term::Test(Test::Always(*b)),
+            ExprNode::Unit => Term::Code(Code::Value(AnyValue::UNIT)),
+            ExprNode::Var(name) => Term::Code(match self.lookup(name)? {
+                Binding::Local(local) | Binding::MadeMailbox(local) => read(Root::Local(local)),
                 Binding::Process => read(Root::Process),
                 Binding::Parameters => read(Root::Parameters),
                 Binding::Pid(register) => Code::Pid(register),
@@ -245,23 +245,23 @@ impl<'a> Resolver<'a> {
                 // Only as a statement, which does nothing: elsewhere the sorts would not fit.
                 Binding::Context | Binding::System(_) | Binding::Heard(_) => Code::Value(AnyValue::UNIT),
             }),
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 let code = self.code(of);
                 Term::Code(self.project(code, &self.ty(of), name)?)
             }
-            Node::Index(s, i) => {
+            ExprNode::Index(s, i) => {
                 let (system, process) = (self.system(s)?, self.code(i));
                 Term::Code(state(system, false, process))
             }
-            Node::Call(name, args) => self.call(name, args)?,
-            Node::Method(name, receiver, args) => self.method(name, receiver, args)?,
-            Node::Op(op, a, b) => self.operation(e, *op, a, b),
-            Node::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
-            Node::Lambda(_) => return wrong("a closure stands where a value should".into()),
-            Node::Struct(name, fields, base) => Term::Code(self.structure(name, fields, base.as_deref())?),
-            Node::Variant(name, fields) => Term::Code(self.variant(name, fields)?),
-            Node::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),
-            Node::If(c, a, b) => {
+            ExprNode::Call(name, args) => self.call(name, args)?,
+            ExprNode::Method(name, receiver, args) => self.method(name, receiver, args)?,
+            ExprNode::Op(op, a, b) => self.operation(e, *op, a, b),
+            ExprNode::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
+            ExprNode::Lambda(_) => return wrong("a closure stands where a value should".into()),
+            ExprNode::Struct(name, fields, base) => Term::Code(self.structure(name, fields, base.as_deref())?),
+            ExprNode::Variant(name, fields) => Term::Code(self.variant(name, fields)?),
+            ExprNode::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),
+            ExprNode::If(c, a, b) => {
                 let (c, a) = self.scoped(|this| (this.test(c), this.term(a)));
                 let b = self.scoped(|this| this.term(b));
                 if self.ty(e) == Ty::Bool {
@@ -270,21 +270,21 @@ impl<'a> Resolver<'a> {
                     Term::Code(Code::If(Box::new((c, a.code(), b.code()))))
                 }
             }
-            Node::LetCond(pat, of) => {
+            ExprNode::LetCond(pat, of) => {
                 let of = self.code(of);
                 Term::Test(Test::Fits(Box::new((self.pattern(pat)?, of))))
             }
-            Node::Match(of, arms) => {
+            ExprNode::Match(of, arms) => {
                 let of = self.code(of);
                 let arms = arms.iter().map(|arm| self.scoped(|this| this.arm(arm))).collect::<Resolved<_>>()?;
                 Term::Code(Code::Match(Box::new((of, arms))))
             }
-            Node::Block(es) => match es.as_slice() {
+            ExprNode::Block(es) => match es.as_slice() {
                 [e] => self.scoped(|this| this.term(e)),
                 es => Term::Code(Code::Block(self.scoped(|this| es.iter().map(|e| this.code(e)).collect()))),
             },
-            Node::Let(pat, value) => Term::Code(self.binding(pat, value)?),
-            Node::Set(place, value) => {
+            ExprNode::Let(pat, value) => Term::Code(self.binding(pat, value)?),
+            ExprNode::Set(place, value) => {
                 let value = self.code(value);
                 Term::Code(Code::Assign(Box::new((self.target(place)?, value))))
             }
@@ -298,9 +298,9 @@ impl<'a> Resolver<'a> {
 
     /// What a variable of the text stands for, where that is no value.
     fn known(&self, e: &Expr) -> Option<Binding> {
-        let Node::Var(name) = &e.node else { return None };
+        let ExprNode::Var(name) = &e.node else { return None };
         let is_value = |binding: &Binding| {
-            matches!(binding, Binding::Slot(_) | Binding::Process | Binding::Parameters | Binding::Pid(_) | Binding::Message(..))
+            matches!(binding, Binding::Local(_) | Binding::Process | Binding::Parameters | Binding::Pid(_) | Binding::Message(..))
         };
         self.lookup(name).ok().filter(|binding| !is_value(binding))
     }
@@ -357,14 +357,14 @@ impl<'a> Resolver<'a> {
 
     fn target(&self, place: &Expr) -> Resolved<Target> {
         match &place.node {
-            Node::Var(name) => match self.lookup(name)? {
-                Binding::Slot(slot) => Ok(Target { slot, fields: [].into() }),
+            ExprNode::Var(name) => match self.lookup(name)? {
+                Binding::Local(local) => Ok(Target { local, fields: [].into() }),
                 _ => wrong(format!("`{name}` cannot be changed")),
             },
-            Node::Field(of, name) => {
-                let Target { slot, fields } = self.target(of)?;
-                match self.project(read(Root::Slot(slot)), &self.ty(of), name)? {
-                    Code::Read(place) => Ok(Target { slot, fields: fields.iter().chain(&place.fields).copied().collect() }),
+            ExprNode::Field(of, name) => {
+                let Target { local, fields } = self.target(of)?;
+                match self.project(read(Root::Local(local)), &self.ty(of), name)? {
+                    Code::Read(place) => Ok(Target { local, fields: fields.iter().chain(&place.fields).copied().collect() }),
                     _ => wrong("not a place".into()),
                 }
             }
@@ -449,7 +449,7 @@ impl<'a> Resolver<'a> {
 
     fn closure(&self, args: &'a [Expr], k: usize) -> Resolved<&'a ir::Lambda> {
         match args.get(k).map(|e| &e.node) {
-            Some(Node::Lambda(l)) => Ok(l),
+            Some(ExprNode::Lambda(l)) => Ok(l),
             _ => wrong("a closure is expected".into()),
         }
     }
@@ -531,7 +531,7 @@ fn read(root: Root) -> Code {
 fn state(system: usize, first: bool, process: Code) -> Code {
     let who = match &process {
         Code::Pid(register) => Who::Register(*register),
-        Code::Read(Place { root: Root::Slot(slot), fields }) if fields.is_empty() => Who::Slot(*slot),
+        Code::Read(Place { root: Root::Local(local), fields }) if fields.is_empty() => Who::Local(*local),
         _ => return Code::State { system, first, process: Box::new(process) },
     };
     read(if first { Root::First(system, who) } else { Root::Now(system, who) })
@@ -539,7 +539,9 @@ fn state(system: usize, first: bool, process: Code) -> Code {
 
 /// Whether an expression changes a variable.
 fn changes(e: &Expr) -> bool {
-    e.any(&|e| matches!(&e.node, Node::Set(..)) || matches!(&e.node, Node::Method(name, ..) if name == "insert" || name == "remove"))
+    e.any(&|e| {
+        matches!(&e.node, ExprNode::Set(..)) || matches!(&e.node, ExprNode::Method(name, ..) if name == "insert" || name == "remove")
+    })
 }
 
 fn word(ty: &Ty) -> Option<Sort> {

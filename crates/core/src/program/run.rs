@@ -8,7 +8,7 @@ mod methods;
 mod patterns;
 mod quantified;
 
-use super::code::{Change, Code, Method, Place, Register, Root, Send, Slot, Target, Who};
+use super::code::{Change, Code, Local, Method, Place, Register, Root, Send, Target, Who};
 use super::resolve::Routine;
 use super::step::{Step, Surroundings, wrong};
 use super::subject::Subjects;
@@ -87,7 +87,7 @@ impl<'a> Frame<'a> {
     #[inline]
     pub(super) fn start(&mut self, routine: &'a Routine, args: impl IntoIterator<Item = AnyValue>) -> Step<AnyValue> {
         self.memory.stack.extend(args);
-        self.memory.stack.resize(routine.slots, AnyValue::UNIT);
+        self.memory.stack.resize(routine.locals, AnyValue::UNIT);
         self.memory.registers.resize(routine.registers, 0);
         self.eval(&routine.body)
     }
@@ -95,7 +95,7 @@ impl<'a> Frame<'a> {
     /// The same for a condition.
     pub(super) fn decide<const N: usize>(&mut self, routine: &'a Routine, args: [AnyValue; N]) -> Step<bool> {
         self.memory.stack.extend(args);
-        self.memory.stack.resize(routine.slots, AnyValue::UNIT);
+        self.memory.stack.resize(routine.locals, AnyValue::UNIT);
         self.memory.registers.resize(routine.registers, 0);
         self.truth(&routine.body)
     }
@@ -126,12 +126,12 @@ impl<'a> Frame<'a> {
         self.sight.ctx.map_or_else(|| wrong("no context here"), Ok)
     }
     #[inline]
-    fn var(&self, slot: Slot) -> &AnyValue {
-        &self.memory.stack[self.base + slot as usize]
+    fn var(&self, local: Local) -> &AnyValue {
+        &self.memory.stack[self.base + local as usize]
     }
     #[inline]
-    fn set(&mut self, slot: Slot, value: AnyValue) {
-        self.memory.stack[self.base + slot as usize] = value;
+    fn set(&mut self, local: Local, value: AnyValue) {
+        self.memory.stack[self.base + local as usize] = value;
     }
 
     #[inline]
@@ -146,7 +146,7 @@ impl<'a> Frame<'a> {
     fn who(&self, who: Who) -> Step<Pid> {
         match who {
             Who::Register(register) => Ok(Pid::new(self.register(register) as usize)),
-            Who::Slot(slot) => pid(self.var(slot)),
+            Who::Local(local) => pid(self.var(local)),
         }
     }
     /// The message in a register.
@@ -163,7 +163,7 @@ impl<'a> Frame<'a> {
     #[inline]
     fn place(&self, place: &Place) -> Step<&AnyValue> {
         let mut value = match place.root {
-            Root::Slot(slot) => self.var(slot),
+            Root::Local(local) => self.var(local),
             Root::Process => self.sight.process.map_or_else(|| wrong("no process here"), Ok)?,
             Root::Parameters => self.sight.parameters.map_or_else(|| wrong("no parameters here"), Ok)?,
             Root::ParametersOfSystem(k) => self.sight.subjects.system(k)?.parameters,
@@ -315,7 +315,7 @@ impl<'a> Frame<'a> {
 
     /// Runs a function whose arguments are on the stack, from `start` on.
     fn inside(&mut self, routine: &'a Routine, start: usize) -> Step<AnyValue> {
-        self.memory.stack.resize(start + routine.slots, AnyValue::UNIT);
+        self.memory.stack.resize(start + routine.locals, AnyValue::UNIT);
         let start_of_registers = self.memory.registers.len();
         self.memory.registers.resize(start_of_registers + routine.registers, 0);
         let outer = (std::mem::replace(&mut self.base, start), std::mem::replace(&mut self.registers, start_of_registers));
@@ -327,7 +327,7 @@ impl<'a> Frame<'a> {
     }
 
     fn target(&mut self, target: &Target) -> Step<&mut AnyValue> {
-        let mut value = &mut self.memory.stack[self.base + target.slot as usize];
+        let mut value = &mut self.memory.stack[self.base + target.local as usize];
         for field in &target.fields {
             let Bare::Fields(fields) = &mut value.bare else { return wrong("only structs and tuples have fields") };
             value = &mut Arc::make_mut(fields)[*field as usize];

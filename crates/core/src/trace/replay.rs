@@ -12,7 +12,7 @@
 use super::{End, Trace};
 use crate::datum::{Datum, Sort};
 use crate::heard_of::HeardOfData;
-use crate::ir::{Algorithm, Kind};
+use crate::ir::{Algorithm, SpecKind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
 use crate::spec::Specified;
 use crate::system::SystemData;
@@ -287,7 +287,7 @@ impl<'a> Run<'a> {
         // A process without a trace was heard by nobody: any state will do for it, since nothing below looks at it.
         let any = first.iter().flatten().next().cloned().ok_or(ReplayError::Empty)?;
         let first: Vec<Datum> = first.into_iter().map(|state| state.unwrap_or_else(|| any.clone())).collect();
-        let safety: Vec<usize> = (0..algorithm.specs.len()).filter(|k| algorithm.specs[*k].kind == Kind::Safety).collect();
+        let safety: Vec<usize> = (0..algorithm.specs.len()).filter(|k| algorithm.specs[*k].kind == SpecKind::Safety).collect();
         let predicate = |k: &usize| Predicate { name: algorithm.specs[*k].name.clone(), checked: 0, violated: vec![] };
         let report = Replay {
             process_rounds: 0,

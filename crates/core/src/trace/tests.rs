@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::describe::Source;
-use crate::ir::Kind;
+use crate::ir::SpecKind;
 use crate::lockstep::tests::{OneThirdRule, Walk, random};
 use crate::lockstep::{Choice, observe};
 use crate::spec::{IntoSpec, Spec, Specified};
@@ -22,7 +22,7 @@ fn nonsense<P: Process>(s: &System<P>, _: &HeardOf<P>) -> bool {
 impl Specified for Walk {
     fn specs() -> Vec<Spec<Self>> {
         let source = || Source { text: "", helpers: vec![] };
-        let spec = |name, run| Spec { name, kind: Kind::Safety, problem: None, doc: "", source: source(), run };
+        let spec = |name, run| Spec { name, kind: SpecKind::Safety, problem: None, doc: "", source: source(), run };
         vec![spec("three", three.into_spec()), spec("nonsense", nonsense::<Walk>.into_spec())]
     }
     fn sources() -> Vec<Source> {

@@ -7,8 +7,8 @@
 
 use super::{QUIET, RETAINED, Replica, WINDOW};
 use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::planted::{Bug, planted};
 use heardof_algorithms::SlotVoting;
 use heardof_node::Node;
 use std::ops::Range;
@@ -59,10 +59,10 @@ impl<S: StateMachine> Replica<S> {
     /// Serves a replica that is behind: what the applied slots from `slot` on have decided, as [`Batch::bytes`], if they are still there.
     pub fn log_from(&self, slot: u64) -> Option<impl Iterator<Item = &[u8]>> {
         let mut first = self.applied - self.log.len() as u64;
-        if planted(Bug::Truncated) {
+        if injected(Bug::Truncated) {
             first = first.min(slot);
         }
-        (first..=self.applied).contains(&slot).then(|| self.log.skip((slot - first) as usize + usize::from(planted(Bug::LogShifted))))
+        (first..=self.applied).contains(&slot).then(|| self.log.skip((slot - first) as usize + usize::from(injected(Bug::LogShifted))))
     }
 
     /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer of all of it. Twice as much is kept while
@@ -84,7 +84,7 @@ impl<S: StateMachine> Replica<S> {
         let Some(from) = self.catch_up.learns_from.take() else { return };
         let (skipped, end) = (std::mem::take(&mut self.catch_up.skipped), self.voting.end.min(self.decisions.end(self.applied)));
         for slot in (from..skipped.start.min(end)).chain(skipped.end.max(from)..end) {
-            if self.is_decided(slot) && !planted(Bug::PlacesKept) {
+            if self.is_decided(slot) && !injected(Bug::PlacesKept) {
                 node.handle_abandon(now, slot, self);
             }
         }

@@ -6,9 +6,9 @@
 //! ```
 
 use super::Replica;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::Members;
-use crate::planted::{Bug, planted};
 use heardof_core::Pid;
 use std::net::SocketAddr;
 
@@ -71,7 +71,7 @@ impl<S: StateMachine> Replica<S> {
     /// Whether it has applied the slot with which its epoch begins, and not that of the next.
     #[inline]
     pub(super) fn knows_epoch(&self) -> bool {
-        self.membership.members.epoch == self.membership.epoch || planted(Bug::JoinsEarly)
+        self.membership.members.epoch == self.membership.epoch || injected(Bug::JoinsEarly)
     }
 
     /// Whether the replicas have changed: this one has nothing to do any more in the old epoch.

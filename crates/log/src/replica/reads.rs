@@ -12,8 +12,8 @@
 
 use super::Replica;
 use crate::batch::{Record, Records, put_command};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::planted::{Bug, planted};
 use heardof_core::Pid;
 
 /// The clock of the log is never further behind for reads, in nanoseconds: one of them goes through the log if nothing else does.
@@ -179,7 +179,7 @@ impl<S: StateMachine> Replica<S> {
             question.asked_at = now;
             question.ask = Pid::all(n).filter(|p| *p != me && !question.answered.contains(p)).collect();
         }
-        let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2 || planted(Bug::ReadAtOnce);
+        let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2 || injected(Bug::ReadAtOnce);
         if has_majority && self.applied >= self.reads.question.reach {
             self.answer_reads();
         }

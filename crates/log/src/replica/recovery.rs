@@ -8,9 +8,9 @@
 
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
-use crate::planted::{Bug, planted};
 use heardof_algorithms::SlotVoting;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
@@ -213,7 +213,7 @@ impl<S: StateMachine> Replica<S> {
     /// Enough are as many as meet every majority that this replica belongs to: half of all, rounded up. One of them has voted in the last slot that was decided, so it had applied
     /// all but a window before; and the last incarnation of this replica took part in no slot beyond the window after.
     pub fn take_part_beyond(&mut self, applied: u64) {
-        self.recovery.participation = Participation::From(applied + if planted(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
+        self.recovery.participation = Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
     }
 
     /// Whether this replica knows from where on it may take part.
@@ -255,7 +255,7 @@ impl<S: StateMachine> Replica<S> {
         let epoch = self.membership.epoch;
         let voted = self.recovery.votes.remove(&slot).filter(|vote| vote.epoch == epoch);
         let Vote { round, ts, x, .. } = voted.unwrap_or(Vote { epoch, round: 0, ts: None, x: batch });
-        (round / PHASE + u64::from(!planted(Bug::SamePhase)), ts, x)
+        (round / PHASE + u64::from(!injected(Bug::SamePhase)), ts, x)
     }
 
     /// Goes on with the slots in which an earlier incarnation has voted, and with those that other replicas have opened.

@@ -5,9 +5,9 @@
 use super::Replica;
 use super::leadership::Term;
 use super::log::Log;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::members::Members;
-use crate::planted::{Bug, planted};
 use crate::sessions::{LastCommands, Sessions};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
@@ -88,12 +88,12 @@ impl<S: StateMachine> Replica<S> {
     pub(crate) fn head(&self) -> Vec<u8> {
         let mut head = vec![];
         let mut put = |word: u64| head.extend_from_slice(&word.to_le_bytes());
-        put(self.applied - u64::from(planted(Bug::SnapshotBehind)));
+        put(self.applied - u64::from(injected(Bug::SnapshotBehind)));
         put(self.clock.log);
         let terms = self.leadership.terms();
         put(terms.len() as u64);
         terms.iter().for_each(|term| [term.from, term.leader.index() as u64].into_iter().for_each(&mut put));
-        let sessions = if planted(Bug::SessionsLost) { &[][..] } else { &self.sessions.0 };
+        let sessions = if injected(Bug::SessionsLost) { &[][..] } else { &self.sessions.0 };
         put(sessions.len() as u64);
         for LastCommands { incarnation, numbers } in sessions {
             put(*incarnation);

@@ -5,8 +5,8 @@
 use super::recovery::{PHASE, Vote};
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::planted::{Bug, planted};
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::Leader;
 use heardof_core::{Phase, Pid};
@@ -73,7 +73,7 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
         if self.is_decided(slot) {
             return Join::Finished;
         }
-        if slot >= self.applied + WINDOW && !planted(Bug::WindowIgnored)
+        if slot >= self.applied + WINDOW && !injected(Bug::WindowIgnored)
             || !self.recovery.participation.includes(slot)
             || !self.knows_epoch()
             || self.is_void(slot)

@@ -135,6 +135,6 @@ pub trait Embedded {
 pub enum Requests {
     /// Commands of any kind.
     Commands,
-    /// Those that [change nothing](StateMachine::is_read).
+    /// Those that [change nothing](crate::StateMachine::is_read).
     Reads,
 }

@@ -8,8 +8,8 @@
 //! processes, has `v ∈ C ⇒ φ(i_(v)) ∧ f(i_(v)) = v`, `φ(i) ⇒ f(i) ∈ C` and, as each i has one value, `|C| ≤ |{i | φ(i)}|`.
 
 use super::{Clauses, Definition, Source};
-use crate::planted::{CHOICE_DRAWN_OUT, planted};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
+use crate::injected_bug::{CHOICE_DRAWN_OUT, injected};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 impl Clauses {
@@ -18,7 +18,7 @@ impl Clauses {
         let node = terms.node(formula).clone();
         let children: Vec<Term> = terms.children(formula).into_iter().map(|c| self.name_comprehensions(terms, c)).collect();
         match node {
-            Node::Comprehension(element, _) => self.name(terms, element, children[0]),
+            TermNode::Comprehension(element, _) => self.name(terms, element, children[0]),
             _ => terms.rebuild(&node, &children),
         }
     }
@@ -44,7 +44,7 @@ impl Clauses {
         let sorts: Vec<Sort> = arguments.iter().map(|&a| terms.sort(a)).collect();
         let set = element_sort.set().expect("sets are of processes or values");
         let fun = terms.declare(&format!("C{}", self.templates.len()), &sorts, set, Role::Comprehension);
-        let parameters = (0..arguments.len()).map(|k| self.slot(terms, sorts[k], k)).collect();
+        let parameters = (0..arguments.len()).map(|k| self.formal(terms, sorts[k], k)).collect();
         self.templates.insert((element_sort, template), fun);
         self.define(terms, fun, Definition { parameters, element: own, body: template });
         (fun, arguments)
@@ -112,20 +112,20 @@ impl Clauses {
         let free_of_bound = !terms.free(body).iter().any(|v| bound.contains_key(v));
         let sort = terms.sort(body);
         let n = terms.n();
-        let named = sort.element().is_none() && sort != Sort::Bool && !matches!(terms.node(body), Node::Int(_)) && body != n;
+        let named = sort.element().is_none() && sort != Sort::Bool && !matches!(terms.node(body), TermNode::Int(_)) && body != n;
         // A choice with a quantified condition is no ground term: it stays inside, where the definition's clauses take it apart.
-        if free_of_bound && named && (!terms.facts(body).quantified || planted(&CHOICE_DRAWN_OUT)) {
+        if free_of_bound && named && (!terms.facts(body).quantified || injected(&CHOICE_DRAWN_OUT)) {
             let k = arguments.iter().position(|&a| a == body).unwrap_or_else(|| {
                 arguments.push(body);
                 arguments.len() - 1
             });
-            let slot = self.slot(terms, sort, k);
-            return terms.var(slot);
+            let formal = self.formal(terms, sort, k);
+            return terms.var(formal);
         }
         let node = terms.node(body).clone();
         match &node {
-            Node::Var(v) => bound.get(v).copied().unwrap_or(body),
-            Node::Forall(vars, inner) | Node::Exists(vars, inner) => {
+            TermNode::Var(v) => bound.get(v).copied().unwrap_or(body),
+            TermNode::Forall(vars, inner) | TermNode::Exists(vars, inner) => {
                 let mut fresh = Vec::new();
                 for &v in vars.iter() {
                     let sort = terms.variable_sort(v);
@@ -138,7 +138,7 @@ impl Clauses {
                 for v in vars.iter() {
                     bound.remove(v);
                 }
-                if matches!(node, Node::Forall(..)) { terms.forall(&fresh, inner) } else { terms.exists(&fresh, inner) }
+                if matches!(node, TermNode::Forall(..)) { terms.forall(&fresh, inner) } else { terms.exists(&fresh, inner) }
             }
             _ => {
                 let children: Vec<Term> = terms.children(body).into_iter().map(|c| self.abstracted(terms, c, bound, arguments)).collect();
@@ -147,8 +147,8 @@ impl Clauses {
         }
     }
 
-    fn slot(&mut self, terms: &mut Terms, sort: Sort, k: usize) -> Var {
-        *self.slots.entry((sort, k)).or_insert_with(|| terms.variable(&format!("p{k}"), sort))
+    fn formal(&mut self, terms: &mut Terms, sort: Sort, k: usize) -> Var {
+        *self.formals.entry((sort, k)).or_insert_with(|| terms.variable(&format!("p{k}"), sort))
     }
     fn inner_variable(&mut self, terms: &mut Terms, sort: Sort, k: usize) -> Var {
         *self.inner.entry((sort, k)).or_insert_with(|| terms.variable(&format!("e{k}"), sort))
@@ -160,7 +160,7 @@ impl Clauses {
         let definition = self.definitions.get(&fun)?.clone();
         let mut memo = BTreeMap::new();
         let body = terms.replace_symbols(definition.body, unprimed, &mut memo);
-        if body == definition.body || matches!(terms.node(body), Node::Bool(_)) {
+        if body == definition.body || matches!(terms.node(body), TermNode::Bool(_)) {
             return None;
         }
         let element_sort = terms.variable_sort(definition.element);
@@ -179,15 +179,15 @@ impl Clauses {
 /// Of `{v | ∃i. φ(i) ∧ f(i) = v}`, for a process i and another v that neither φ nor f speaks of: i, φ(i) and f(i).
 fn image(terms: &mut Terms, definition: &Definition) -> Option<(Var, Term, Term)> {
     let v = definition.element;
-    let Node::Exists(bound, inner) = terms.node(definition.body).clone() else { return None };
+    let TermNode::Exists(bound, inner) = terms.node(definition.body).clone() else { return None };
     let [i] = *bound else { return None };
     if terms.variable_sort(i) != Sort::Process || terms.variable_sort(v) == Sort::Process {
         return None;
     }
-    let parts = if let Node::And(list) = terms.node(inner) { list.to_vec() } else { vec![inner] };
+    let parts = if let TermNode::And(list) = terms.node(inner) { list.to_vec() } else { vec![inner] };
     let (with, without): (Vec<Term>, Vec<Term>) = parts.into_iter().partition(|&part| terms.free(part).contains(&v));
     let [equation] = with[..] else { return None };
-    let Node::Eq(a, b) = *terms.node(equation) else { return None };
+    let TermNode::Eq(a, b) = *terms.node(equation) else { return None };
     let own = terms.var(v);
     let value = if a == own { b } else { a };
     if (a != own && b != own) || terms.free(value).contains(&v) {

@@ -3,7 +3,7 @@
 //! The function depends on the universal variables that occur in the existential formula, not on all in scope. Negation normal form
 //! is assumed; quantifiers inside comprehensions are left to their definitions.
 
-use crate::term::{Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 
 /// The formula without existential quantifiers outside comprehensions; satisfiable when `formula` is.
 pub fn skolemise(terms: &mut Terms, formula: Term) -> Term {
@@ -15,20 +15,20 @@ fn within(terms: &mut Terms, formula: Term, scope: &[Var]) -> Term {
         return formula;
     }
     match terms.node(formula).clone() {
-        Node::And(list) => {
+        TermNode::And(list) => {
             let parts: Vec<Term> = list.iter().map(|&p| within(terms, p, scope)).collect();
             terms.and(parts)
         }
-        Node::Or(list) => {
+        TermNode::Or(list) => {
             let parts: Vec<Term> = list.iter().map(|&p| within(terms, p, scope)).collect();
             terms.or(parts)
         }
-        Node::Forall(vars, body) => {
+        TermNode::Forall(vars, body) => {
             let scope: Vec<Var> = scope.iter().chain(vars.iter()).copied().collect();
             let body = within(terms, body, &scope);
             terms.forall(&vars, body)
         }
-        Node::Exists(vars, body) => {
+        TermNode::Exists(vars, body) => {
             let over: Vec<Var> = scope.iter().copied().filter(|v| terms.free(formula).contains(v)).collect();
             let sorts: Vec<Sort> = over.iter().map(|&v| terms.variable_sort(v)).collect();
             let arguments: Vec<Term> = over.iter().map(|&v| terms.var(v)).collect();

@@ -8,7 +8,7 @@
 
 use super::evaluate::{Evaluation, Obstacle};
 use super::model::{Element, Model};
-use crate::term::{Node, Sort, Term, Terms, Var, Wording};
+use crate::term::{Sort, Term, TermNode, Terms, Var, Wording};
 use std::collections::BTreeMap;
 
 /// How many choices for `∃` are explained.
@@ -82,8 +82,8 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
     let (mut bound, mut pending) = (vec![], vec![formula]);
     while let Some(term) = pending.pop() {
         match terms.node(term) {
-            Node::Forall(vars, _) | Node::Exists(vars, _) => bound.extend(vars.iter().copied()),
-            Node::Comprehension(var, _) => bound.push(*var),
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => bound.extend(vars.iter().copied()),
+            TermNode::Comprehension(var, _) => bound.push(*var),
             _ => {}
         }
         pending.extend(terms.children(term));
@@ -114,7 +114,7 @@ impl<'a> Search<'a> {
     fn descend(&mut self, formula: Term) -> Result<Broken, Obstacle> {
         let terms = self.evaluation.terms;
         match terms.node(formula).clone() {
-            Node::And(list) => {
+            TermNode::And(list) => {
                 for &part in list.iter() {
                     if !self.evaluation.truth(part)? {
                         return self.descend(part);
@@ -122,15 +122,15 @@ impl<'a> Search<'a> {
                 }
                 self.part(formula)
             }
-            Node::Or(list) => self.neither(formula, &list),
-            Node::Ite(condition, yes, no) => {
+            TermNode::Or(list) => self.neither(formula, &list),
+            TermNode::Ite(condition, yes, no) => {
                 let holds = self.evaluation.truth(condition)?;
                 let mut inside = self.descend(if holds { yes } else { no })?;
                 let condition = self.text(condition);
                 inside.premises.insert(0, if holds { condition } else { format!("not {condition}") });
                 Ok(inside)
             }
-            Node::Forall(vars, body) => {
+            TermNode::Forall(vars, body) => {
                 let mut wrong = vec![];
                 self.choices(&vars, body, &mut vec![], &mut |search, choice| {
                     let holds = search.evaluation.truth(body)?;
@@ -142,14 +142,14 @@ impl<'a> Search<'a> {
                     None => self.part(formula),
                 }
             }
-            Node::Exists(vars, body) => self.no_choice(formula, &vars, body),
+            TermNode::Exists(vars, body) => self.no_choice(formula, &vars, body),
             _ => self.part(formula),
         }
     }
     /// A disjunction: an implication if all but one of its parts are negations.
     fn neither(&mut self, formula: Term, list: &[Term]) -> Result<Broken, Obstacle> {
         let terms = self.evaluation.terms;
-        let premise = |t: &Term| if let Node::Not(a) = terms.node(*t) { Some(*a) } else { None };
+        let premise = |t: &Term| if let TermNode::Not(a) = terms.node(*t) { Some(*a) } else { None };
         let premises: Vec<String> = list.iter().filter_map(premise).map(|t| self.text(t)).collect();
         let claims: Vec<Term> = list.iter().copied().filter(|t| premise(t).is_none()).collect();
         let mut broken = match claims.as_slice() {
@@ -186,8 +186,8 @@ impl<'a> Search<'a> {
     /// How much of a formula is true: its conjuncts, and those of an `∃` in it at their best.
     fn true_parts(&mut self, formula: Term) -> Result<usize, Obstacle> {
         match self.evaluation.terms.node(formula) {
-            Node::And(list) => list.iter().try_fold(0, |sum, part| Ok(sum + usize::from(self.evaluation.truth(*part)?))),
-            Node::Exists(vars, body) => {
+            TermNode::And(list) => list.iter().try_fold(0, |sum, part| Ok(sum + usize::from(self.evaluation.truth(*part)?))),
+            TermNode::Exists(vars, body) => {
                 let (vars, body, mut best) = (vars.clone(), *body, 0);
                 self.choices(&vars, body, &mut vec![], &mut |search, _| {
                     best = best.max(search.true_parts(body)?);
@@ -241,9 +241,9 @@ impl<'a> Search<'a> {
     /// A formula that is not taken apart.
     fn part(&mut self, formula: Term) -> Result<Broken, Obstacle> {
         let figures = match self.evaluation.terms.node(formula) {
-            Node::Eq(a, b) => Some((*a, "=", *b)),
-            Node::Le(a, b) => Some((*a, "≤", *b)),
-            Node::Lt(a, b) => Some((*a, "<", *b)),
+            TermNode::Eq(a, b) => Some((*a, "=", *b)),
+            TermNode::Le(a, b) => Some((*a, "≤", *b)),
+            TermNode::Lt(a, b) => Some((*a, "<", *b)),
             _ => None,
         };
         let figures = match figures {

@@ -6,7 +6,7 @@ use super::expand::Expander;
 use super::{Obstacle, TERM, scopes};
 use crate::smtlib::write::{Writer, declaration};
 use crate::solver::{Answer, Solver, SolverError};
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use std::collections::BTreeSet;
 
 /// How often the solver is asked for a part of what it named before.
@@ -34,7 +34,7 @@ fn ask(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Result<
     let mut expanded = Vec::new();
     for (k, &formula) in formulas.iter().enumerate() {
         let ground = expander.expand(formula)?;
-        if *expander.ground.node(ground) == Node::Bool(false) {
+        if *expander.ground.node(ground) == TermNode::Bool(false) {
             return Ok(Some(vec![k]));
         }
         expanded.push(ground);

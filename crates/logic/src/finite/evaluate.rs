@@ -8,7 +8,7 @@
 mod range;
 
 use super::model::{Element, Model};
-use crate::term::{Node, Sort, Term, Terms, Var};
+use crate::term::{Sort, Term, TermNode, Terms, Var};
 use range::Range;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -75,17 +75,17 @@ impl<'a> Evaluation<'a> {
         self.step()?;
         let terms = self.terms;
         Ok(match terms.node(term) {
-            Node::Bool(value) => *value,
-            Node::Not(a) => !self.truth(*a)?,
-            Node::And(list) => self.find(list, false)?.is_none(),
-            Node::Or(list) => self.find(list, true)?.is_some(),
-            Node::Eq(a, b) if terms.sort(*a).is_number() => self.number(*a)? == self.number(*b)?,
-            Node::Eq(a, b) => self.element(*a)? == self.element(*b)?,
-            Node::Le(a, b) => self.number(*a)? <= self.number(*b)?,
-            Node::Lt(a, b) => self.number(*a)? < self.number(*b)?,
-            Node::Forall(vars, body) => self.try_all(vars, *body, false)?,
-            Node::Exists(vars, body) => !self.try_all(vars, *body, true)?,
-            Node::Member(e, set) => {
+            TermNode::Bool(value) => *value,
+            TermNode::Not(a) => !self.truth(*a)?,
+            TermNode::And(list) => self.find(list, false)?.is_none(),
+            TermNode::Or(list) => self.find(list, true)?.is_some(),
+            TermNode::Eq(a, b) if terms.sort(*a).is_number() => self.number(*a)? == self.number(*b)?,
+            TermNode::Eq(a, b) => self.element(*a)? == self.element(*b)?,
+            TermNode::Le(a, b) => self.number(*a)? <= self.number(*b)?,
+            TermNode::Lt(a, b) => self.number(*a)? < self.number(*b)?,
+            TermNode::Forall(vars, body) => self.try_all(vars, *body, false)?,
+            TermNode::Exists(vars, body) => !self.try_all(vars, *body, true)?,
+            TermNode::Member(e, set) => {
                 let e = self.element(*e)?;
                 self.set(*set)?.contains(&e)
             }
@@ -99,16 +99,16 @@ impl<'a> Evaluation<'a> {
         self.step()?;
         let terms = self.terms;
         Ok(match terms.node(term) {
-            Node::Int(value) => *value,
-            Node::Add(list) => {
+            TermNode::Int(value) => *value,
+            TermNode::Add(list) => {
                 let mut sum = 0i64;
                 for &t in list.iter() {
                     sum = sum.checked_add(self.number(t)?).ok_or(Obstacle::Overflow)?;
                 }
                 sum
             }
-            Node::Mul(k, a) => k.checked_mul(self.number(*a)?).ok_or(Obstacle::Overflow)?,
-            Node::Card(set) => i64::try_from(self.set(*set)?.len()).map_err(|_| Obstacle::Overflow)?,
+            TermNode::Mul(k, a) => k.checked_mul(self.number(*a)?).ok_or(Obstacle::Overflow)?,
+            TermNode::Card(set) => i64::try_from(self.set(*set)?.len()).map_err(|_| Obstacle::Overflow)?,
             _ => match self.reference(term)? {
                 Element::Number(value) => value,
                 _ => return Err(self.missing(term)),
@@ -127,13 +127,13 @@ impl<'a> Evaluation<'a> {
     fn reference(&mut self, term: Term) -> Result<Element, Obstacle> {
         let terms = self.terms;
         match terms.node(term) {
-            Node::Var(var) => self.scope.get(var.0 as usize).cloned().flatten().ok_or_else(|| self.missing(term)),
-            Node::App(fun, list) if list.is_empty() && Some(*fun) == terms.find("n") => Ok(Element::Number(self.model.n.into())),
-            Node::App(fun, list) => {
+            TermNode::Var(var) => self.scope.get(var.0 as usize).cloned().flatten().ok_or_else(|| self.missing(term)),
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == terms.find("n") => Ok(Element::Number(self.model.n.into())),
+            TermNode::App(fun, list) => {
                 let arguments = list.iter().map(|&t| self.element(t)).collect::<Result<Vec<_>, _>>()?;
                 self.model.apply(*fun, &arguments).cloned().ok_or_else(|| self.missing(term))
             }
-            Node::Ite(c, a, b) => {
+            TermNode::Ite(c, a, b) => {
                 let taken = if self.truth(*c)? { *a } else { *b };
                 self.element(taken)
             }
@@ -158,7 +158,7 @@ impl<'a> Evaluation<'a> {
     }
 
     fn set(&mut self, term: Term) -> Result<BTreeSet<Element>, Obstacle> {
-        let Node::Comprehension(var, body) = self.terms.node(term) else {
+        let TermNode::Comprehension(var, body) = self.terms.node(term) else {
             return match self.reference(term)? {
                 Element::Set(set) => Ok(set),
                 _ => Err(self.missing(term)),

@@ -9,7 +9,7 @@
 
 use super::Obstacle;
 use super::model::{Element, Model};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How large the universes are: a [`Model`] without tables.
@@ -77,67 +77,67 @@ impl Expander<'_> {
     fn node(&mut self, term: Term) -> Result<Term, Obstacle> {
         let source = self.source;
         Ok(match source.node(term) {
-            Node::Bool(value) => self.ground.bool(*value),
-            Node::Int(value) => self.ground.int(*value),
-            Node::Var(var) => match self.environment.get(var).cloned().ok_or_else(|| self.strange(term))? {
+            TermNode::Bool(value) => self.ground.bool(*value),
+            TermNode::Int(value) => self.ground.int(*value),
+            TermNode::Var(var) => match self.environment.get(var).cloned().ok_or_else(|| self.strange(term))? {
                 Bound::Element(element) => self.literal(&element).ok_or_else(|| self.strange(term))?,
                 Bound::Ground(number) => number,
             },
-            Node::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => self.ground.int(self.scope.frame.n.into()),
-            Node::App(fun, list) => {
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => self.ground.int(self.scope.frame.n.into()),
+            TermNode::App(fun, list) => {
                 let arguments = list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
                 self.apply(*fun, &arguments)
             }
-            Node::Not(a) => {
+            TermNode::Not(a) => {
                 let a = self.expand(*a)?;
                 self.ground.not(a)
             }
-            Node::And(list) => self.junction(list, false)?,
-            Node::Or(list) => self.junction(list, true)?,
-            Node::Ite(c, a, b) => {
+            TermNode::And(list) => self.junction(list, false)?,
+            TermNode::Or(list) => self.junction(list, true)?,
+            TermNode::Ite(c, a, b) => {
                 let c = self.expand(*c)?;
                 match self.ground.node(c) {
-                    Node::Bool(true) => self.expand(*a)?,
-                    Node::Bool(false) => self.expand(*b)?,
+                    TermNode::Bool(true) => self.expand(*a)?,
+                    TermNode::Bool(false) => self.expand(*b)?,
                     _ => {
                         let (a, b) = (self.expand(*a)?, self.expand(*b)?);
                         self.ground.ite(c, a, b)
                     }
                 }
             }
-            Node::Eq(a, b) => {
+            TermNode::Eq(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
                 self.ground.eq(a, b)
             }
-            Node::Le(a, b) => {
+            TermNode::Le(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
                 self.ground.le(a, b)
             }
-            Node::Lt(a, b) => {
+            TermNode::Lt(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
                 self.ground.lt(a, b)
             }
-            Node::Add(list) => {
+            TermNode::Add(list) => {
                 let parts = self.all(list)?;
                 self.ground.add(parts)
             }
-            Node::Mul(k, a) => {
+            TermNode::Mul(k, a) => {
                 let a = self.expand(*a)?;
                 self.ground.times(*k, a)
             }
-            Node::Forall(vars, body) => self.quantifier(vars, *body, true)?,
-            Node::Exists(vars, body) => self.quantifier(vars, *body, false)?,
-            Node::Member(e, set) => {
+            TermNode::Forall(vars, body) => self.quantifier(vars, *body, true)?,
+            TermNode::Exists(vars, body) => self.quantifier(vars, *body, false)?,
+            TermNode::Member(e, set) => {
                 let e = self.expand(*e)?;
                 self.member(e, *set)?
             }
-            Node::Card(set) => {
+            TermNode::Card(set) => {
                 let members = self.members(*set)?;
                 let (zero, one) = (self.ground.int(0), self.ground.int(1));
                 let parts: Vec<Term> = members.into_iter().map(|(_, inside)| self.ground.ite(inside, one, zero)).collect();
                 self.ground.add(parts)
             }
-            Node::Comprehension(..) => return Err(self.strange(term)),
+            TermNode::Comprehension(..) => return Err(self.strange(term)),
         })
     }
     fn strange(&self, term: Term) -> Obstacle {
@@ -148,7 +148,7 @@ impl Expander<'_> {
         let mut parts = Vec::new();
         for &t in list {
             let part = self.expand(t)?;
-            if *self.ground.node(part) == Node::Bool(decided_by) {
+            if *self.ground.node(part) == TermNode::Bool(decided_by) {
                 return Ok(part);
             }
             parts.push(part);
@@ -163,7 +163,7 @@ impl Expander<'_> {
         for tried in elements.into_iter().chain(self.witnesses(sort)?) {
             self.environment.insert(var, tried);
             let part = self.quantifier(rest, body, universal)?;
-            if *self.ground.node(part) == Node::Bool(!universal) {
+            if *self.ground.node(part) == TermNode::Bool(!universal) {
                 parts = vec![part];
                 break;
             }
@@ -273,7 +273,7 @@ impl Expander<'_> {
     fn member(&mut self, element: Term, set: Term) -> Result<Term, Obstacle> {
         let source = self.source;
         match source.node(set) {
-            Node::App(fun, list) => {
+            TermNode::App(fun, list) => {
                 let mut arguments = list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
                 arguments.push(element);
                 let inside = self.apply(*fun, &arguments);
@@ -285,7 +285,7 @@ impl Expander<'_> {
                     false => Ok(inside),
                 }
             }
-            Node::Var(var) => {
+            TermNode::Var(var) => {
                 let Some(Bound::Element(Element::Set(set))) = self.environment.get(var).cloned() else { return Err(self.strange(set)) };
                 let mut cases = Vec::new();
                 for one in &set {
@@ -303,7 +303,7 @@ impl Expander<'_> {
         let mut members = Vec::new();
         for element in self.elements(sort)? {
             let inside = match self.source.node(set) {
-                Node::Comprehension(var, body) => {
+                TermNode::Comprehension(var, body) => {
                     self.environment.insert(*var, Bound::Element(element.clone()));
                     let inside = self.expand(*body)?;
                     self.environment.remove(var);

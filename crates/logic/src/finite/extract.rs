@@ -77,7 +77,7 @@ fn question(expander: &mut Expander<'_>, ground: Fun, place: &[Element]) -> Resu
     let shown: Vec<String> = arguments
         .iter()
         .map(|&t| match expander.ground.node(t) {
-            crate::term::Node::Int(k) => integer(*k),
+            crate::term::TermNode::Int(k) => integer(*k),
             _ => expander.ground.show(t),
         })
         .collect();

@@ -6,7 +6,7 @@
 //! Worked example: `3·|A| > 2·n` and `2·|B| > n` are both missed by least with n = 7, as 3·5 − 2·7 = 1 and 2·4 − 7 = 1.
 
 use crate::term::linear::difference;
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
@@ -41,9 +41,9 @@ fn threshold(terms: &Terms, comparison: Term) -> Option<Threshold> {
     let (sum, 0, strict) = difference(terms, comparison)? else { return None };
     let mut sum = sum.into_iter();
     let (Some(a), Some(b), None) = (sum.next(), sum.next(), sum.next()) else { return None };
-    let is_n = |term: Term| matches!(terms.node(term), Node::App(fun, _) if Some(*fun) == terms.find("n"));
+    let is_n = |term: Term| matches!(terms.node(term), TermNode::App(fun, _) if Some(*fun) == terms.find("n"));
     let ((_, part), (size, whole)) = if is_n(a.0) { (a, b) } else { (b, a) };
-    let fits = matches!(terms.node(size), Node::Card(_)) && part.signum() == -whole.signum() && (1..1 << 20).contains(&part.abs());
+    let fits = matches!(terms.node(size), TermNode::Card(_)) && part.signum() == -whole.signum() && (1..1 << 20).contains(&part.abs());
     // Where the size has the smaller side, the opposite is the threshold.
     let strict = strict == (whole > 0);
     (fits && whole.abs() > 1).then_some(Threshold { part: part.abs(), whole: whole.abs(), strict })

@@ -8,7 +8,7 @@ use super::rows::{self, Row};
 use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why};
 use crate::solver::{Answer, SolverError};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What one model's cardinalities are about.
@@ -115,7 +115,7 @@ impl Engine<'_> {
     /// Sets over the state after the round bring their twins over the state before it.
     fn add_twins(&mut self, relevant: &mut Relevant) {
         for (set, generation) in relevant.sets.clone() {
-            let Node::App(fun, arguments) = self.terms.node(set).clone() else { continue };
+            let TermNode::App(fun, arguments) = self.terms.node(set).clone() else { continue };
             if let Some(twin) = self.clauses.twin(self.terms, fun, &self.unprimed) {
                 let twin = self.terms.app(twin, &arguments);
                 relevant.sets.entry(twin).or_insert(generation);
@@ -468,10 +468,10 @@ pub(super) fn follows(terms: &Terms, model: &mut Model, literals: &BTreeSet<(Ter
         }
     }
     match terms.node(formula).clone() {
-        Node::Bool(value) => Some(value),
-        Node::Not(a) => follows(terms, model, literals, a).map(|v| !v),
-        Node::And(list) | Node::Or(list) => {
-            let decisive = matches!(terms.node(formula), Node::Or(_));
+        TermNode::Bool(value) => Some(value),
+        TermNode::Not(a) => follows(terms, model, literals, a).map(|v| !v),
+        TermNode::And(list) | TermNode::Or(list) => {
+            let decisive = matches!(terms.node(formula), TermNode::Or(_));
             let values: Vec<Option<bool>> = list.iter().map(|&p| follows(terms, model, literals, p)).collect();
             if values.contains(&Some(decisive)) {
                 Some(decisive)
@@ -479,7 +479,7 @@ pub(super) fn follows(terms: &Terms, model: &mut Model, literals: &BTreeSet<(Ter
                 values.iter().all(|v| *v == Some(!decisive)).then_some(!decisive)
             }
         }
-        Node::Eq(..) | Node::Le(..) | Node::Lt(..) => Some(model.holds(terms, formula)),
+        TermNode::Eq(..) | TermNode::Le(..) | TermNode::Lt(..) => Some(model.holds(terms, formula)),
         _ => None,
     }
 }

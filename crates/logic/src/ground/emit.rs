@@ -6,7 +6,7 @@
 //! [`Emitter::rewind`] follow its push and pop.
 
 use super::model::{Key, application};
-use crate::term::{Node, Sort, Term, Terms};
+use crate::term::{Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
@@ -71,17 +71,17 @@ impl Emitter {
             return self.list(terms, &symbol, &arguments, out);
         }
         let head = match terms.node(term) {
-            Node::Bool(value) => return value.to_string(),
-            Node::Int(value) => return integer(*value),
-            Node::Not(_) => "not",
-            Node::And(_) => "and",
-            Node::Or(_) => "or",
-            Node::Ite(..) => "ite",
-            Node::Eq(..) => "=",
-            Node::Le(..) => "<=",
-            Node::Lt(..) => "<",
-            Node::Add(_) => "+",
-            Node::Mul(k, a) => {
+            TermNode::Bool(value) => return value.to_string(),
+            TermNode::Int(value) => return integer(*value),
+            TermNode::Not(_) => "not",
+            TermNode::And(_) => "and",
+            TermNode::Or(_) => "or",
+            TermNode::Ite(..) => "ite",
+            TermNode::Eq(..) => "=",
+            TermNode::Le(..) => "<=",
+            TermNode::Lt(..) => "<",
+            TermNode::Add(_) => "+",
+            TermNode::Mul(k, a) => {
                 let name = self.name(terms, *a, out);
                 return format!("(* {} {name})", integer(*k));
             }

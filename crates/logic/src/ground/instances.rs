@@ -11,7 +11,7 @@ use super::model::{Model, Value};
 use super::relevant::Relevant;
 use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
-use crate::term::{Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -164,15 +164,15 @@ impl Instances {
             }
             return;
         };
-        let Node::App(fun, variables) = terms.node(first) else { unreachable!("patterns are applications") };
+        let TermNode::App(fun, variables) = terms.node(first) else { unreachable!("patterns are applications") };
         for &(literal, positive) in &relevant.literals {
-            let Node::App(other, arguments) = terms.node(literal) else { continue };
+            let TermNode::App(other, arguments) = terms.node(literal) else { continue };
             if !positive || other != fun {
                 continue;
             }
             let before = chosen.len();
             let fits = variables.iter().zip(arguments.iter()).all(|(&variable, &argument)| {
-                let Node::Var(v) = *terms.node(variable) else { unreachable!("patterns are over variables") };
+                let TermNode::Var(v) = *terms.node(variable) else { unreachable!("patterns are over variables") };
                 let value = model.value(terms, argument);
                 match chosen.iter().find(|c| c.0 == v) {
                     Some(&(_, _, known)) => known == value,
@@ -222,8 +222,8 @@ fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut BTreeMap<Var, 
         });
     };
     match terms.node(term) {
-        Node::Card(_) => enter(counted),
-        Node::App(fun, _) if terms.symbol(*fun).role == Role::Skolem => enter(1),
+        TermNode::Card(_) => enter(counted),
+        TermNode::App(fun, _) if terms.symbol(*fun).role == Role::Skolem => enter(1),
         _ => terms.children(term).into_iter().for_each(|c| made_from(terms, c, counted, found)),
     }
 }
@@ -234,13 +234,13 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     if clause.variables.len() < 2 || !clause.variables.iter().all(values) {
         return None;
     }
-    let Node::Or(list) = terms.node(clause.matrix) else { return None };
+    let TermNode::Or(list) = terms.node(clause.matrix) else { return None };
     let mut pattern = Vec::new();
     for &part in list {
-        if let Node::Not(premise) = *terms.node(part) {
-            let conjuncts = if let Node::And(list) = terms.node(premise) { list.to_vec() } else { vec![premise] };
+        if let TermNode::Not(premise) = *terms.node(part) {
+            let conjuncts = if let TermNode::And(list) = terms.node(premise) { list.to_vec() } else { vec![premise] };
             pattern.extend(conjuncts.into_iter().filter(|&p| match terms.node(p) {
-                Node::App(_, arguments) => arguments.iter().all(|&a| matches!(terms.node(a), Node::Var(_))),
+                TermNode::App(_, arguments) => arguments.iter().all(|&a| matches!(terms.node(a), TermNode::Var(_))),
                 _ => false,
             }));
         }

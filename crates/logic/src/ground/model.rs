@@ -4,7 +4,7 @@
 //! function. Any completion is a model of the ground formulas; this one keeps new terms inconspicuous. All values are integers:
 //! truth values 0 and 1, elements of uninterpreted sorts numbered as they appear.
 
-use crate::term::{Fun, Node, Term, Terms, Var};
+use crate::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued function.
@@ -21,13 +21,13 @@ pub enum Key {
 /// The application that a term is, if it is one: its key and arguments.
 pub fn application(terms: &Terms, term: Term) -> Option<(Key, Vec<Term>)> {
     let set = |set: Term| match terms.node(set) {
-        Node::App(fun, arguments) => Some((*fun, arguments.to_vec())),
+        TermNode::App(fun, arguments) => Some((*fun, arguments.to_vec())),
         _ => None,
     };
     match terms.node(term) {
-        Node::App(fun, arguments) if terms.sort(term).element().is_none() => Some((Key::Function(*fun), arguments.to_vec())),
-        Node::Card(of) => set(*of).map(|(fun, arguments)| (Key::Card(fun), arguments)),
-        Node::Member(e, of) => set(*of).map(|(fun, arguments)| (Key::Member(fun), std::iter::once(*e).chain(arguments).collect())),
+        TermNode::App(fun, arguments) if terms.sort(term).element().is_none() => Some((Key::Function(*fun), arguments.to_vec())),
+        TermNode::Card(of) => set(*of).map(|(fun, arguments)| (Key::Card(fun), arguments)),
+        TermNode::Member(e, of) => set(*of).map(|(fun, arguments)| (Key::Member(fun), std::iter::once(*e).chain(arguments).collect())),
         _ => None,
     }
 }
@@ -100,30 +100,30 @@ impl Model {
     fn compute(&mut self, terms: &Terms, term: Term, bound: &[(Var, Value)]) -> Value {
         let of = |model: &mut Model, t: Term| model.value_with(terms, t, bound);
         match terms.node(term) {
-            Node::Bool(value) => Value::from(*value),
-            Node::Int(value) => Value::from(*value),
-            Node::Var(v) => bound.iter().find(|(b, _)| b == v).expect("every free variable has a value").1,
-            Node::Not(a) => 1 - of(self, *a),
-            Node::And(list) => Value::from(list.iter().all(|&t| of(self, t) != 0)),
-            Node::Or(list) => Value::from(list.iter().any(|&t| of(self, t) != 0)),
-            Node::Ite(c, a, b) => {
+            TermNode::Bool(value) => Value::from(*value),
+            TermNode::Int(value) => Value::from(*value),
+            TermNode::Var(v) => bound.iter().find(|(b, _)| b == v).expect("every free variable has a value").1,
+            TermNode::Not(a) => 1 - of(self, *a),
+            TermNode::And(list) => Value::from(list.iter().all(|&t| of(self, t) != 0)),
+            TermNode::Or(list) => Value::from(list.iter().any(|&t| of(self, t) != 0)),
+            TermNode::Ite(c, a, b) => {
                 if of(self, *c) != 0 {
                     of(self, *a)
                 } else {
                     of(self, *b)
                 }
             }
-            Node::Eq(a, b) => Value::from(of(self, *a) == of(self, *b)),
-            Node::Le(a, b) => Value::from(of(self, *a) <= of(self, *b)),
-            Node::Lt(a, b) => Value::from(of(self, *a) < of(self, *b)),
-            Node::Add(list) => list.iter().fold(0, |sum: Value, &t| sum.saturating_add(of(self, t))),
-            Node::Mul(k, a) => of(self, *a).saturating_mul(Value::from(*k)),
-            Node::App(..) | Node::Card(_) | Node::Member(..) => {
+            TermNode::Eq(a, b) => Value::from(of(self, *a) == of(self, *b)),
+            TermNode::Le(a, b) => Value::from(of(self, *a) <= of(self, *b)),
+            TermNode::Lt(a, b) => Value::from(of(self, *a) < of(self, *b)),
+            TermNode::Add(list) => list.iter().fold(0, |sum: Value, &t| sum.saturating_add(of(self, t))),
+            TermNode::Mul(k, a) => of(self, *a).saturating_mul(Value::from(*k)),
+            TermNode::App(..) | TermNode::Card(_) | TermNode::Member(..) => {
                 let (key, arguments) = application(terms, term).expect("sets are named and not values");
                 let arguments: Vec<Value> = arguments.into_iter().map(|a| of(self, a)).collect();
                 self.look_up(key, &arguments)
             }
-            Node::Forall(..) | Node::Exists(..) | Node::Comprehension(..) => unreachable!("clauses are quantifier-free"),
+            TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Comprehension(..) => unreachable!("clauses are quantifier-free"),
         }
     }
     fn look_up(&self, key: Key, arguments: &[Value]) -> Value {
@@ -131,7 +131,7 @@ impl Model {
     }
     /// What identifies a set in this model: its functor and the values of its arguments.
     pub fn identity(&mut self, terms: &Terms, set: Term) -> (Fun, Vec<Value>) {
-        let Node::App(fun, arguments) = terms.node(set) else { unreachable!("ground sets are functors applied") };
+        let TermNode::App(fun, arguments) = terms.node(set) else { unreachable!("ground sets are functors applied") };
         (*fun, arguments.iter().map(|&a| self.value(terms, a)).collect())
     }
 }

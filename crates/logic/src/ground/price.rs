@@ -10,7 +10,7 @@ use super::instances::Instance;
 use super::model::Model;
 use crate::clause::Clauses;
 use crate::solver::{Answer, Solver, SolverError};
-use crate::term::{Node, Sort, Term, Terms};
+use crate::term::{Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The second solver and the arbitrary element.
@@ -254,16 +254,16 @@ pub fn weighted(terms: &mut Terms, parts: impl Iterator<Item = (i64, Term)>) -> 
 fn stages(terms: &mut Terms, context: &Context, candidate: &Candidate) -> Vec<Vec<Term>> {
     let parameters: Vec<Term> = candidate.support().flat_map(|k| terms.children(context.sets[k])).collect();
     let among = |terms: &Terms, formula: Term| match *terms.node(formula) {
-        Node::Eq(a, b) | Node::Lt(a, b) => parameters.contains(&a) && parameters.contains(&b),
-        Node::Not(inner) => match *terms.node(inner) {
-            Node::Eq(a, b) => parameters.contains(&a) && parameters.contains(&b),
+        TermNode::Eq(a, b) | TermNode::Lt(a, b) => parameters.contains(&a) && parameters.contains(&b),
+        TermNode::Not(inner) => match *terms.node(inner) {
+            TermNode::Eq(a, b) => parameters.contains(&a) && parameters.contains(&b),
             _ => false,
         },
         _ => false,
     };
     let literals: Vec<Term> = context.literals.iter().map(|&(atom, positive)| if positive { atom } else { terms.not(atom) }).collect();
     let (between, _): (Vec<Term>, Vec<Term>) = context.order.iter().copied().partition(|&f| among(terms, f));
-    let (equalities, orders): (Vec<Term>, Vec<Term>) = between.into_iter().partition(|&f| !matches!(terms.node(f), Node::Lt(..)));
+    let (equalities, orders): (Vec<Term>, Vec<Term>) = between.into_iter().partition(|&f| !matches!(terms.node(f), TermNode::Lt(..)));
     let (counting, plain): (Vec<Term>, Vec<Term>) = literals.into_iter().partition(|&f| terms.facts(f).counts);
     vec![equalities, orders, plain, counting.into_iter().chain(context.order.iter().copied()).collect()]
 }
@@ -344,7 +344,7 @@ const MAX_INSTANCES: usize = 400;
 fn counted(terms: &Terms, matrix: Term, v: crate::term::Var) -> bool {
     match terms.node(matrix) {
         _ if !terms.facts(matrix).counts => false,
-        Node::Card(set) => terms.free(*set).contains(&v),
+        TermNode::Card(set) => terms.free(*set).contains(&v),
         _ => terms.children(matrix).into_iter().any(|c| counted(terms, c, v)),
     }
 }

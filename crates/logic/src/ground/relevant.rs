@@ -5,7 +5,7 @@
 //! does not apply leads to new sets, new lemmas, new witnesses, and the search does not end.
 
 use super::model::Model;
-use crate::term::{Fun, Node, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The relevant part of a model.
@@ -50,8 +50,8 @@ impl Generations {
         }
         let below = terms.children(term).into_iter().map(|c| self.of(terms, c)).max().unwrap_or(0);
         let generation = match terms.node(term) {
-            Node::App(fun, list) if list.is_empty() => self.witnesses.get(fun).copied().unwrap_or(0),
-            Node::App(fun, list) if terms.symbol(*fun).role == Role::Skolem && !self.holds_constant(terms, *fun, list) => below + 1,
+            TermNode::App(fun, list) if list.is_empty() => self.witnesses.get(fun).copied().unwrap_or(0),
+            TermNode::App(fun, list) if terms.symbol(*fun).role == Role::Skolem && !self.holds_constant(terms, *fun, list) => below + 1,
             _ => below,
         };
         self.memo.insert(term, generation);
@@ -61,7 +61,7 @@ impl Generations {
     /// what one process has from another two more: a message that may be made up says little.
     fn as_instance(&mut self, terms: &Terms, term: Term) -> u32 {
         let more = match terms.node(term) {
-            Node::App(fun, list) if terms.sort(term) == Sort::Value => match (list.len(), terms.symbol(*fun).role) {
+            TermNode::App(fun, list) if terms.sort(term) == Sort::Value => match (list.len(), terms.symbol(*fun).role) {
                 (1.., Role::State | Role::Primed) => 1,
                 (2.., Role::Given) => 2,
                 _ => 0,
@@ -89,22 +89,22 @@ impl Relevant {
             return;
         }
         match on.terms.node(formula).clone() {
-            Node::Bool(_) => {}
-            Node::Not(a) => self.walk(on, a, !positive, instances),
-            Node::And(list) | Node::Or(list) => {
-                let conjunction = matches!(on.terms.node(formula), Node::And(_));
+            TermNode::Bool(_) => {}
+            TermNode::Not(a) => self.walk(on, a, !positive, instances),
+            TermNode::And(list) | TermNode::Or(list) => {
+                let conjunction = matches!(on.terms.node(formula), TermNode::And(_));
                 if conjunction == positive {
                     list.iter().for_each(|&part| self.walk(on, part, positive, instances));
                 } else {
                     self.walk_one(on, &list, positive, instances);
                 }
             }
-            Node::Ite(c, a, b) => {
+            TermNode::Ite(c, a, b) => {
                 let taken = on.model.holds(on.terms, c);
                 self.walk(on, c, taken, instances);
                 self.walk(on, if taken { a } else { b }, positive, instances);
             }
-            Node::Eq(a, b) if on.terms.sort(a) == Sort::Bool => {
+            TermNode::Eq(a, b) if on.terms.sort(a) == Sort::Bool => {
                 for side in [a, b] {
                     let value = on.model.holds(on.terms, side);
                     self.walk(on, side, value, instances);
@@ -121,7 +121,7 @@ impl Relevant {
     fn walk_one(&mut self, on: &mut Walk<'_>, list: &[Term], positive: bool, instances: bool) {
         let suited: Vec<Term> = list.iter().copied().filter(|&part| on.model.holds(on.terms, part) == positive).collect();
         let visited = |part: Term| match *on.terms.node(part) {
-            Node::Not(inner) => self.seen.contains(&(inner, !positive)),
+            TermNode::Not(inner) => self.seen.contains(&(inner, !positive)),
             _ => self.seen.contains(&(part, positive)),
         };
         if suited.iter().any(|&part| visited(part)) {
@@ -133,22 +133,22 @@ impl Relevant {
 
     fn collect(&mut self, on: &mut Walk<'_>, term: Term, instances: bool) {
         match on.terms.node(term).clone() {
-            Node::Ite(c, a, b) => {
+            TermNode::Ite(c, a, b) => {
                 let taken = on.model.holds(on.terms, c);
                 self.walk(on, c, taken, instances);
                 self.collect(on, if taken { a } else { b }, instances);
             }
-            Node::Card(set) => {
+            TermNode::Card(set) => {
                 let generation = on.generations.of(on.terms, set);
                 self.sets.entry(set).or_insert(generation);
                 on.terms.children(set).into_iter().for_each(|c| self.collect(on, c, instances));
             }
-            Node::Member(e, set) => {
+            TermNode::Member(e, set) => {
                 self.collect(on, e, instances);
                 on.terms.children(set).into_iter().for_each(|c| self.collect(on, c, instances));
             }
             node => {
-                if let Node::App(fun, _) = &node
+                if let TermNode::App(fun, _) = &node
                     && instances
                 {
                     self.offer(on, term, *fun);

@@ -3,7 +3,7 @@
 //! Worked example: with `3·|A| > 2·n` true and `|A| ≤ |B|` false in the model, the rows are `3·|A| − 2·n ≥ 1` and `|A| − |B| ≥ 1`.
 
 use super::model::Model;
-use crate::term::{Node, Sort, Term, Terms};
+use crate::term::{Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// `Σ coefficient·unknown ≥ at_least`.
@@ -43,7 +43,7 @@ pub fn rows(
             let mut coefficients = BTreeMap::new();
             for (term, k) in form.0 {
                 let unknown = match *terms.node(term) {
-                    Node::Card(set) => number(terms, model, set).map_or(Unknown::Other(term), Unknown::Card),
+                    TermNode::Card(set) => number(terms, model, set).map_or(Unknown::Other(term), Unknown::Card),
                     _ if term == n => Unknown::Size,
                     _ => Unknown::Other(term),
                 };
@@ -81,7 +81,7 @@ pub fn connected(rows: &[Row]) -> Vec<Row> {
 /// The literal as `form ≥ bound`s: equality is two, a disequality the side that is true in the model.
 fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> Vec<(Form, i64)> {
     let (a, b) = match *terms.node(atom) {
-        Node::Eq(a, b) | Node::Le(a, b) | Node::Lt(a, b) => (a, b),
+        TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) => (a, b),
         _ => return Vec::new(),
     };
     let number = |t: Term| terms.sort(t).is_number();
@@ -94,10 +94,10 @@ fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> V
     linear(terms, model, a, -1, &mut up);
     let down = (up.0.iter().map(|(&t, &k)| (t, -k)).collect(), -up.1);
     match (terms.node(atom), positive) {
-        (Node::Le(..), true) => vec![(up, 0)],
-        (Node::Le(..), false) => vec![(down, 1)],
-        (Node::Lt(..), true) => vec![(up, 1)],
-        (Node::Lt(..), false) => vec![(down, 0)],
+        (TermNode::Le(..), true) => vec![(up, 0)],
+        (TermNode::Le(..), false) => vec![(down, 1)],
+        (TermNode::Lt(..), true) => vec![(up, 1)],
+        (TermNode::Lt(..), false) => vec![(down, 0)],
         (_, true) => vec![(up, 0), (down, 0)],
         (_, false) => {
             let (x, y) = (model.value(terms, a), model.value(terms, b));
@@ -109,10 +109,10 @@ fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> V
 /// Adds `factor · term` to the form; choices are resolved by the model.
 fn linear(terms: &Terms, model: &mut Model, term: Term, factor: i64, form: &mut Form) {
     match terms.node(term) {
-        Node::Int(k) => form.1 += factor * k,
-        Node::Add(list) => list.iter().for_each(|&t| linear(terms, model, t, factor, form)),
-        Node::Mul(k, a) => linear(terms, model, *a, factor * k, form),
-        Node::Ite(c, a, b) => {
+        TermNode::Int(k) => form.1 += factor * k,
+        TermNode::Add(list) => list.iter().for_each(|&t| linear(terms, model, t, factor, form)),
+        TermNode::Mul(k, a) => linear(terms, model, *a, factor * k, form),
+        TermNode::Ite(c, a, b) => {
             let taken = if model.holds(terms, *c) { *a } else { *b };
             linear(terms, model, taken, factor, form);
         }

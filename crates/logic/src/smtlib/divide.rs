@@ -12,7 +12,7 @@
 //! quantified over the variables that are free in it.
 
 use super::{Assertion, LARGEST_NUMBER, MOST_SUMMANDS};
-use crate::term::{Node, Role, Sort, Term, Terms};
+use crate::term::{Role, Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The name of the function symbol that stands for quotients while a file is read, with the literal as its first argument.
@@ -29,7 +29,7 @@ pub(super) fn declare(terms: &mut Terms) {
 /// `⌊a/k⌋`, or `a - k·⌊a/k⌋`, for a positive `k`.
 pub(super) fn quotient(terms: &mut Terms, remainder: bool, a: Term, k: i64) -> Term {
     let quotient = match (terms.node(a), terms.find(QUOTIENT)) {
-        (&Node::Int(value), _) => terms.int(value.div_euclid(k)),
+        (&TermNode::Int(value), _) => terms.int(value.div_euclid(k)),
         (_, Some(fun)) if k > 1 => {
             let literal = terms.int(k);
             terms.app(fun, &[literal, a])
@@ -83,8 +83,8 @@ fn rewrite(terms: &mut Terms, term: Term, memo: &mut BTreeMap<Term, Term>) -> Te
 /// `t` and `k`, if the term is `⌊t/k⌋`.
 fn as_quotient(terms: &Terms, term: Term) -> Option<(Term, i64)> {
     match (terms.node(term), terms.find(QUOTIENT)) {
-        (Node::App(fun, arguments), Some(quotient)) if *fun == quotient => match terms.node(arguments[0]) {
-            Node::Int(k) => Some((arguments[1], *k)),
+        (TermNode::App(fun, arguments), Some(quotient)) if *fun == quotient => match terms.node(arguments[0]) {
+            TermNode::Int(k) => Some((arguments[1], *k)),
             _ => None,
         },
         _ => None,
@@ -99,8 +99,10 @@ fn exactly(terms: &mut Terms, a: Term, t: Term, k: i64) -> Term {
     terms.and([below, above])
 }
 
-fn compare(terms: &mut Terms, node: &Node) -> Option<Term> {
-    let (&(Node::Lt(a, b) | Node::Le(a, b) | Node::Eq(a, b)), strict) = (node, matches!(node, Node::Lt(..))) else { return None };
+fn compare(terms: &mut Terms, node: &TermNode) -> Option<Term> {
+    let (&(TermNode::Lt(a, b) | TermNode::Le(a, b) | TermNode::Eq(a, b)), strict) = (node, matches!(node, TermNode::Lt(..))) else {
+        return None;
+    };
     if !terms.sort(a).is_number() {
         return None;
     }
@@ -127,7 +129,7 @@ fn compare(terms: &mut Terms, node: &Node) -> Option<Term> {
     let other = terms.times(-sign, rest);
     let one = terms.int(1);
     Some(match (node, sign) {
-        (Node::Eq(..), _) => exactly(terms, other, t, k),
+        (TermNode::Eq(..), _) => exactly(terms, other, t, k),
         (_, 1) => {
             let other = if strict { terms.add([other, one]) } else { other };
             let scaled = terms.times(k, other);
@@ -144,9 +146,9 @@ fn compare(terms: &mut Terms, node: &Node) -> Option<Term> {
 /// Adds a sum's factors and summands; none where the numbers are so large that their product with a divisor might be too large.
 fn summands(terms: &Terms, factor: i64, term: Term, all: &mut Vec<(i64, Term)>) -> Option<()> {
     match terms.node(term) {
-        Node::Add(list) => list.iter().try_for_each(|&t| summands(terms, factor, t, all)),
-        Node::Mul(k, inner) => summands(terms, factor.checked_mul(*k)?, *inner, all),
-        Node::Int(value) if value.abs() > LARGEST_NUMBER => None,
+        TermNode::Add(list) => list.iter().try_for_each(|&t| summands(terms, factor, t, all)),
+        TermNode::Mul(k, inner) => summands(terms, factor.checked_mul(*k)?, *inner, all),
+        TermNode::Int(value) if value.abs() > LARGEST_NUMBER => None,
         _ if factor.abs() > LARGEST_FACTOR || all.len() > MOST_SUMMANDS => None,
         _ => {
             all.push((factor, term));

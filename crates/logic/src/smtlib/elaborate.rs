@@ -5,7 +5,7 @@
 
 use super::types::{Type, Typed, Types};
 use super::{Assertion, LARGEST_NUMBER, MOST_TERMS, NEGATED_CONCLUSION, Result, Script, Status, divide, wrong};
-use crate::sexp::{Kind, Place, Sexp};
+use crate::sexp::{Place, Sexp, SexpKind};
 use crate::term::{Fun, Role, Terms, Var};
 use std::collections::BTreeMap;
 
@@ -198,8 +198,8 @@ impl Reader {
         }
         self.depth += 1;
         let value = match &sexp.kind {
-            Kind::Atom(name) => self.name(sexp.at, name),
-            Kind::List(list) if !list.is_empty() => self.list(sexp.at, list),
+            SexpKind::Atom(name) => self.name(sexp.at, name),
+            SexpKind::List(list) if !list.is_empty() => self.list(sexp.at, list),
             _ => wrong(sexp.at, "expected a term"),
         };
         self.depth -= 1;

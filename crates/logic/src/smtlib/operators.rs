@@ -6,7 +6,7 @@ use super::elaborate::{Reader, expect_name};
 use super::types::{Type, Typed, choose};
 use super::{LARGEST_NUMBER, MOST_SUMMANDS, Result, divide, wrong};
 use crate::sexp::{Place, Sexp};
-use crate::term::{Node, Sort, Term, Terms};
+use crate::term::{Sort, Term, TermNode, Terms};
 
 impl Reader {
     /// A function of the file or of the theories, applied.
@@ -142,16 +142,16 @@ impl Reader {
         let numbers = self.all(at, arguments, Sort::Int)?;
         let terms = &mut self.terms;
         let literal = |terms: &Terms, t: Term| match terms.node(t) {
-            Node::Int(value) => Some(*value),
+            TermNode::Int(value) => Some(*value),
             _ => None,
         };
-        let summands = |terms: &Terms, t: Term| if let Node::Add(list) = terms.node(t) { list.len() } else { 1 };
+        let summands = |terms: &Terms, t: Term| if let TermNode::Add(list) = terms.node(t) { list.len() } else { 1 };
         if numbers.iter().map(|&t| summands(terms, t)).sum::<usize>() > MOST_SUMMANDS {
             return wrong(at, format!("a sum of more than {MOST_SUMMANDS} summands"));
         }
         // The factor that a product with a literal would get.
         let factor = |terms: &Terms, k: i64, t: Term| match terms.node(t) {
-            Node::Mul(j, _) => k.saturating_mul(*j),
+            TermNode::Mul(j, _) => k.saturating_mul(*j),
             _ => k,
         };
         let fits = |value: i64| value.abs() <= LARGEST_NUMBER;

@@ -4,7 +4,7 @@
 //! comprehensions, set variables and sets as arguments have no such text: they must have been translated before.
 
 use crate::solver::Solver;
-use crate::term::{Node, Sort, Symbol, Term, Terms, Var};
+use crate::term::{Sort, Symbol, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// What has no text.
@@ -111,29 +111,29 @@ impl Writer {
             Ok(if parts.is_empty() { word.to_string() } else { format!("({word} {})", parts.join(" ")) })
         };
         match terms.node(term) {
-            Node::Bool(value) => Ok(value.to_string()),
-            Node::Int(value) => Ok(integer(*value)),
-            Node::Var(var) if sort(terms.variable_sort(*var)).is_some() => Ok(variable(*var)),
-            Node::App(fun, list) if sort(terms.symbol(*fun).result).is_some() => all(&name(terms.symbol(*fun)), list),
-            Node::Not(a) => all("not", &[*a]),
-            Node::And(list) => all("and", list),
-            Node::Or(list) => all("or", list),
-            Node::Add(list) => all("+", list),
-            Node::Ite(c, a, b) => all("ite", &[*c, *a, *b]),
-            Node::Eq(a, b) => all("=", &[*a, *b]),
-            Node::Le(a, b) => all("<=", &[*a, *b]),
-            Node::Lt(a, b) => all("<", &[*a, *b]),
-            Node::Mul(k, a) => all(&format!("* {}", integer(*k)), &[*a]),
-            Node::Forall(vars, body) => all(&format!("forall ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
-            Node::Exists(vars, body) => all(&format!("exists ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
-            Node::Member(element, set) => match terms.node(*set) {
-                Node::App(fun, list) => {
+            TermNode::Bool(value) => Ok(value.to_string()),
+            TermNode::Int(value) => Ok(integer(*value)),
+            TermNode::Var(var) if sort(terms.variable_sort(*var)).is_some() => Ok(variable(*var)),
+            TermNode::App(fun, list) if sort(terms.symbol(*fun).result).is_some() => all(&name(terms.symbol(*fun)), list),
+            TermNode::Not(a) => all("not", &[*a]),
+            TermNode::And(list) => all("and", list),
+            TermNode::Or(list) => all("or", list),
+            TermNode::Add(list) => all("+", list),
+            TermNode::Ite(c, a, b) => all("ite", &[*c, *a, *b]),
+            TermNode::Eq(a, b) => all("=", &[*a, *b]),
+            TermNode::Le(a, b) => all("<=", &[*a, *b]),
+            TermNode::Lt(a, b) => all("<", &[*a, *b]),
+            TermNode::Mul(k, a) => all(&format!("* {}", integer(*k)), &[*a]),
+            TermNode::Forall(vars, body) => all(&format!("forall ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
+            TermNode::Exists(vars, body) => all(&format!("exists ({})", bindings(terms, vars).ok_or(Untranslated(term))?), &[*body]),
+            TermNode::Member(element, set) => match terms.node(*set) {
+                TermNode::App(fun, list) => {
                     let arguments: Vec<Term> = list.iter().copied().chain([*element]).collect();
                     all(&name(terms.symbol(*fun)), &arguments)
                 }
                 _ => Err(Untranslated(term)),
             },
-            Node::Var(_) | Node::App(..) | Node::Card(_) | Node::Comprehension(..) => Err(Untranslated(term)),
+            TermNode::Var(_) | TermNode::App(..) | TermNode::Card(_) | TermNode::Comprehension(..) => Err(Untranslated(term)),
         }
     }
 }

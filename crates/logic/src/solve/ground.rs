@@ -8,7 +8,7 @@ use crate::finite;
 use crate::ground::{Engine, Options, Outcome};
 use crate::pieces::{self, goals};
 use crate::solver::{self, Solver, SolverError};
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use std::time::Duration;
 
 /// Tries the engine in several ways, each for a part of the time limit; a negated conjunction case by case.
@@ -54,7 +54,7 @@ impl Prover for Ground {
 /// The formulas, once for each way in which the negated conjunction among them can be true; if there are several, the last.
 fn cases(terms: &mut Terms, formulas: &[Term]) -> Vec<Vec<Term>> {
     let several = formulas.iter().enumerate().rev().find_map(|(k, &formula)| {
-        let Node::Not(goal) = *terms.node(formula) else { return None };
+        let TermNode::Not(goal) = *terms.node(formula) else { return None };
         let goals = goals(terms, goal);
         (goals.len() > 1).then_some((k, goals))
     });

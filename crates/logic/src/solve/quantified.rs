@@ -13,7 +13,7 @@
 use super::{Prover, Refutation, Settings};
 use crate::smtlib::write::{Writer, declaration, sort};
 use crate::solver::{Answer, Solver, SolverError};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -102,7 +102,7 @@ impl Counting<'_> {
         let node = self.terms.node(term).clone();
         let children: Vec<Term> = self.terms.children(term).into_iter().map(|c| self.translate(c)).collect();
         let result = match node {
-            Node::Card(_) => self.size(children[0]),
+            TermNode::Card(_) => self.size(children[0]),
             _ => self.terms.rebuild(&node, &children),
         };
         self.memo.insert(term, result);
@@ -111,7 +111,7 @@ impl Counting<'_> {
     fn size(&mut self, set: Term) -> Term {
         // A comprehension that simplifies away has a known size.
         let card = self.terms.card(set);
-        if !matches!(self.terms.node(card), Node::Card(_)) {
+        if !matches!(self.terms.node(card), TermNode::Card(_)) {
             return card;
         }
         let mut parameters = Vec::new();
@@ -226,12 +226,12 @@ impl Counting<'_> {
 fn shape(terms: &Terms, term: Term, bound: &mut Vec<Var>, parameters: &mut Vec<Var>) -> String {
     let node = terms.node(term);
     let binds: &[Var] = match node {
-        Node::Forall(vars, _) | Node::Exists(vars, _) => vars,
-        Node::Comprehension(var, _) => std::slice::from_ref(var),
+        TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => vars,
+        TermNode::Comprehension(var, _) => std::slice::from_ref(var),
         _ => &[],
     };
     let head = match node {
-        Node::Var(var) => match bound.iter().rposition(|b| b == var) {
+        TermNode::Var(var) => match bound.iter().rposition(|b| b == var) {
             Some(k) => format!("b{}", bound.len() - k),
             None => {
                 let k = parameters.iter().position(|p| p == var).unwrap_or_else(|| {
@@ -241,23 +241,23 @@ fn shape(terms: &Terms, term: Term, bound: &mut Vec<Var>, parameters: &mut Vec<V
                 format!("p{k}{}", terms.variable_sort(*var))
             }
         },
-        Node::App(fun, _) => format!("f{}", fun.0),
-        Node::Int(value) => value.to_string(),
-        Node::Bool(value) => value.to_string(),
-        Node::Mul(k, _) => format!("*{k}"),
-        Node::Not(_) => "not".to_string(),
-        Node::And(_) => "and".to_string(),
-        Node::Or(_) => "or".to_string(),
-        Node::Ite(..) => "ite".to_string(),
-        Node::Eq(..) => "=".to_string(),
-        Node::Le(..) => "<=".to_string(),
-        Node::Lt(..) => "<".to_string(),
-        Node::Add(_) => "+".to_string(),
-        Node::Member(..) => "in".to_string(),
-        Node::Card(_) => "card".to_string(),
-        Node::Forall(..) => "all".to_string(),
-        Node::Exists(..) => "some".to_string(),
-        Node::Comprehension(..) => "set".to_string(),
+        TermNode::App(fun, _) => format!("f{}", fun.0),
+        TermNode::Int(value) => value.to_string(),
+        TermNode::Bool(value) => value.to_string(),
+        TermNode::Mul(k, _) => format!("*{k}"),
+        TermNode::Not(_) => "not".to_string(),
+        TermNode::And(_) => "and".to_string(),
+        TermNode::Or(_) => "or".to_string(),
+        TermNode::Ite(..) => "ite".to_string(),
+        TermNode::Eq(..) => "=".to_string(),
+        TermNode::Le(..) => "<=".to_string(),
+        TermNode::Lt(..) => "<".to_string(),
+        TermNode::Add(_) => "+".to_string(),
+        TermNode::Member(..) => "in".to_string(),
+        TermNode::Card(_) => "card".to_string(),
+        TermNode::Forall(..) => "all".to_string(),
+        TermNode::Exists(..) => "some".to_string(),
+        TermNode::Comprehension(..) => "set".to_string(),
     };
     let sorts: Vec<String> = binds.iter().map(|&v| terms.variable_sort(v).to_string()).collect();
     bound.extend(binds);

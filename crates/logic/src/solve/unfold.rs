@@ -6,7 +6,7 @@
 //! their definitions help an instantiation to find what matters.
 
 use crate::smtlib::Script;
-use crate::term::{Fun, Node, Term, Terms, Var};
+use crate::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// Puts all such definitions in place.
@@ -29,13 +29,13 @@ struct Definition {
 }
 
 fn definition(terms: &Terms, formula: Term) -> Option<Definition> {
-    let Node::Forall(vars, equation) = terms.node(formula) else { return None };
-    let Node::Eq(a, b) = *terms.node(*equation) else { return None };
+    let TermNode::Forall(vars, equation) = terms.node(formula) else { return None };
+    let TermNode::Eq(a, b) = *terms.node(*equation) else { return None };
     [(a, b), (b, a)].into_iter().find_map(|(head, body)| {
-        let Node::App(fun, arguments) = terms.node(head) else { return None };
+        let TermNode::App(fun, arguments) = terms.node(head) else { return None };
         let of_sets = terms.symbol(*fun).arguments.iter().any(|s| s.element().is_some());
         let variables: Vec<Var> =
-            arguments.iter().map(|&a| if let Node::Var(v) = terms.node(a) { Some(*v) } else { None }).collect::<Option<_>>()?;
+            arguments.iter().map(|&a| if let TermNode::Var(v) = terms.node(a) { Some(*v) } else { None }).collect::<Option<_>>()?;
         let distinct = variables.iter().enumerate().all(|(k, v)| !variables[..k].contains(v));
         let closed = terms.free(body).iter().all(|v| variables.contains(v)) && vars.iter().all(|v| variables.contains(v));
         let fits = of_sets && distinct && closed && !occurs(terms, *fun, body);
@@ -44,7 +44,7 @@ fn definition(terms: &Terms, formula: Term) -> Option<Definition> {
 }
 
 fn occurs(terms: &Terms, fun: Fun, term: Term) -> bool {
-    matches!(terms.node(term), Node::App(f, _) if *f == fun) || terms.children(term).into_iter().any(|c| occurs(terms, fun, c))
+    matches!(terms.node(term), TermNode::App(f, _) if *f == fun) || terms.children(term).into_iter().any(|c| occurs(terms, fun, c))
 }
 
 fn put(terms: &mut Terms, term: Term, definition: &Definition, memo: &mut BTreeMap<Term, Term>) -> Term {
@@ -54,7 +54,7 @@ fn put(terms: &mut Terms, term: Term, definition: &Definition, memo: &mut BTreeM
     let node = terms.node(term).clone();
     let children: Vec<Term> = terms.children(term).into_iter().map(|c| put(terms, c, definition, memo)).collect();
     let result = match &node {
-        Node::App(fun, _) if *fun == definition.fun => {
+        TermNode::App(fun, _) if *fun == definition.fun => {
             let map: Vec<(Var, Term)> = definition.variables.iter().copied().zip(children).collect();
             terms.substitute(definition.body, &map)
         }

@@ -2,7 +2,7 @@
 //!
 //! Worked example: `and([a, true, and([b, a])])` is `a ∧ b`; `member(e, {j | x(j) = v})` is `x(e) = v`.
 
-use super::{Facts, Fun, Node, Sort, Term, Terms, Var};
+use super::{Facts, Fun, Sort, Term, TermNode, Terms, Var};
 
 /// A wrapped sum would be a wrong formula.
 const SMALL: &str = "whoever reads formulas keeps their numbers far below 2^63";
@@ -10,15 +10,15 @@ const SMALL: &str = "whoever reads formulas keeps their numbers far below 2^63";
 impl Terms {
     /// A truth value.
     pub fn bool(&mut self, value: bool) -> Term {
-        self.intern(Node::Bool(value))
+        self.intern(TermNode::Bool(value))
     }
     /// An integer.
     pub fn int(&mut self, value: i64) -> Term {
-        self.intern(Node::Int(value))
+        self.intern(TermNode::Int(value))
     }
     /// A bound variable as a term.
     pub fn var(&mut self, var: Var) -> Term {
-        self.intern(Node::Var(var))
+        self.intern(TermNode::Var(var))
     }
     /// A function applied.
     ///
@@ -29,7 +29,7 @@ impl Terms {
         let fits =
             symbol.arguments.len() == arguments.len() && symbol.arguments.iter().zip(arguments).all(|(&sort, &a)| self.fits(a, sort));
         assert!(fits, "{} takes {:?}", symbol.name, symbol.arguments);
-        self.intern(Node::App(fun, arguments.into()))
+        self.intern(TermNode::App(fun, arguments.into()))
     }
     /// A constant.
     pub fn constant(&mut self, fun: Fun) -> Term {
@@ -42,15 +42,15 @@ impl Terms {
     }
     /// Whether `term` may stand where `sort` is asked for: literals fit every number sort.
     pub fn fits(&self, term: Term, sort: Sort) -> bool {
-        self.sort(term) == sort || (sort.is_number() && matches!(self.node(term), Node::Int(_)))
+        self.sort(term) == sort || (sort.is_number() && matches!(self.node(term), TermNode::Int(_)))
     }
 
     /// `¬a`.
     pub fn not(&mut self, a: Term) -> Term {
         match *self.node(a) {
-            Node::Bool(value) => self.bool(!value),
-            Node::Not(inner) => inner,
-            _ => self.intern(Node::Not(a)),
+            TermNode::Bool(value) => self.bool(!value),
+            TermNode::Not(inner) => inner,
+            _ => self.intern(TermNode::Not(a)),
         }
     }
     /// The conjunction.
@@ -70,17 +70,17 @@ impl Terms {
         let mut flat: Vec<Term> = Vec::new();
         for part in parts {
             match self.node(part) {
-                Node::Bool(value) if *value == conjunction => {}
-                Node::Bool(_) => return part,
-                Node::And(list) if conjunction => flat.extend(list.iter()),
-                Node::Or(list) if !conjunction => flat.extend(list.iter()),
+                TermNode::Bool(value) if *value == conjunction => {}
+                TermNode::Bool(_) => return part,
+                TermNode::And(list) if conjunction => flat.extend(list.iter()),
+                TermNode::Or(list) if !conjunction => flat.extend(list.iter()),
                 _ => flat.push(part),
             }
         }
         let mut seen = std::collections::BTreeSet::new();
         flat.retain(|&part| seen.insert(part));
         for &part in &flat {
-            if let Node::Not(inner) = *self.node(part)
+            if let TermNode::Not(inner) = *self.node(part)
                 && seen.contains(&inner)
             {
                 return self.bool(!conjunction);
@@ -92,14 +92,14 @@ impl Terms {
         match (flat.len(), conjunction) {
             (0, _) => self.bool(conjunction),
             (1, _) => flat[0],
-            (_, true) => self.intern(Node::And(flat.into())),
-            (_, false) => self.intern(Node::Or(flat.into())),
+            (_, true) => self.intern(TermNode::And(flat.into())),
+            (_, false) => self.intern(TermNode::Or(flat.into())),
         }
     }
     /// `¬a ∨ (a ∧ b)` is `¬a ∨ b`: of a conjunction beside its own premise's negation the premise says nothing new.
     fn absorb(&mut self, parts: &mut [Term]) {
         for k in 0..parts.len() {
-            let Node::And(list) = self.node(parts[k]).clone() else { continue };
+            let TermNode::And(list) = self.node(parts[k]).clone() else { continue };
             let mut kept = list.to_vec();
             for (other, &sibling) in parts.iter().enumerate() {
                 if other != k {
@@ -115,26 +115,26 @@ impl Terms {
     /// `if c then a else b`, of any sort but sets.
     pub fn ite(&mut self, c: Term, a: Term, b: Term) -> Term {
         match *self.node(c) {
-            Node::Bool(true) => return a,
-            Node::Bool(false) => return b,
-            Node::Not(inner) => return self.ite(inner, b, a),
+            TermNode::Bool(true) => return a,
+            TermNode::Bool(false) => return b,
+            TermNode::Not(inner) => return self.ite(inner, b, a),
             _ if a == b => return a,
             _ => {}
         }
         match (self.node(a).clone(), self.node(b).clone()) {
-            (Node::Bool(true), _) => self.or([c, b]),
-            (Node::Bool(false), _) => {
+            (TermNode::Bool(true), _) => self.or([c, b]),
+            (TermNode::Bool(false), _) => {
                 let not_c = self.not(c);
                 self.and([not_c, b])
             }
-            (_, Node::Bool(true)) => self.implies(c, a),
-            (_, Node::Bool(false)) => self.and([c, a]),
+            (_, TermNode::Bool(true)) => self.implies(c, a),
+            (_, TermNode::Bool(false)) => self.and([c, a]),
             // One condition for one alternative: if c then (if d then x else y) else y.
-            (Node::Ite(d, x, y), _) if y == b => {
+            (TermNode::Ite(d, x, y), _) if y == b => {
                 let both = self.and([c, d]);
                 self.ite(both, x, b)
             }
-            _ => self.intern(Node::Ite(c, a, b)),
+            _ => self.intern(TermNode::Ite(c, a, b)),
         }
     }
     /// `a = b`; `⇔` between formulas, extensional between sets.
@@ -146,34 +146,34 @@ impl Terms {
             return self.same_set(a, b);
         }
         match (self.node(a).clone(), self.node(b).clone()) {
-            (Node::Int(_), Node::Int(_)) => self.bool(false),
-            (Node::Bool(true), _) => b,
-            (_, Node::Bool(true)) => a,
-            (Node::Bool(false), _) => self.not(b),
-            (_, Node::Bool(false)) => self.not(a),
-            _ => self.intern(Node::Eq(a.min(b), a.max(b))),
+            (TermNode::Int(_), TermNode::Int(_)) => self.bool(false),
+            (TermNode::Bool(true), _) => b,
+            (_, TermNode::Bool(true)) => a,
+            (TermNode::Bool(false), _) => self.not(b),
+            (_, TermNode::Bool(false)) => self.not(a),
+            _ => self.intern(TermNode::Eq(a.min(b), a.max(b))),
         }
     }
     /// `a ≤ b`.
     pub fn le(&mut self, a: Term, b: Term) -> Term {
         match (self.node(a), self.node(b)) {
-            (Node::Int(x), Node::Int(y)) => {
+            (TermNode::Int(x), TermNode::Int(y)) => {
                 let holds = x <= y;
                 self.bool(holds)
             }
             _ if a == b => self.bool(true),
-            _ => self.intern(Node::Le(a, b)),
+            _ => self.intern(TermNode::Le(a, b)),
         }
     }
     /// `a < b`.
     pub fn lt(&mut self, a: Term, b: Term) -> Term {
         match (self.node(a), self.node(b)) {
-            (Node::Int(x), Node::Int(y)) => {
+            (TermNode::Int(x), TermNode::Int(y)) => {
                 let holds = x < y;
                 self.bool(holds)
             }
             _ if a == b => self.bool(false),
-            _ => self.intern(Node::Lt(a, b)),
+            _ => self.intern(TermNode::Lt(a, b)),
         }
     }
     /// The sum.
@@ -184,8 +184,8 @@ impl Terms {
         pending.reverse();
         while let Some(part) = pending.pop() {
             match self.node(part) {
-                Node::Int(k) => constant = constant.checked_add(*k).expect(SMALL),
-                Node::Add(list) => pending.extend(list.iter().rev()),
+                TermNode::Int(k) => constant = constant.checked_add(*k).expect(SMALL),
+                TermNode::Add(list) => pending.extend(list.iter().rev()),
                 _ => flat.push(part),
             }
         }
@@ -193,16 +193,16 @@ impl Terms {
             let k = self.int(constant);
             flat.push(k);
         }
-        if flat.len() == 1 { flat[0] } else { self.intern(Node::Add(flat.into())) }
+        if flat.len() == 1 { flat[0] } else { self.intern(TermNode::Add(flat.into())) }
     }
     /// `k · a`.
     pub fn times(&mut self, k: i64, a: Term) -> Term {
         match *self.node(a) {
             _ if k == 0 => self.int(0),
             _ if k == 1 => a,
-            Node::Int(x) => self.int(k.checked_mul(x).expect(SMALL)),
-            Node::Mul(j, inner) => self.times(k.checked_mul(j).expect(SMALL), inner),
-            _ => self.intern(Node::Mul(k, a)),
+            TermNode::Int(x) => self.int(k.checked_mul(x).expect(SMALL)),
+            TermNode::Mul(j, inner) => self.times(k.checked_mul(j).expect(SMALL), inner),
+            _ => self.intern(TermNode::Mul(k, a)),
         }
     }
     /// `a - b`.
@@ -226,42 +226,42 @@ impl Terms {
             return body;
         }
         match (self.node(body).clone(), universal) {
-            (Node::Forall(inner, body), true) | (Node::Exists(inner, body), false) => {
+            (TermNode::Forall(inner, body), true) | (TermNode::Exists(inner, body), false) => {
                 let all: Vec<Var> = used.into_iter().chain(inner.iter().copied()).collect();
-                self.intern(if universal { Node::Forall(all.into(), body) } else { Node::Exists(all.into(), body) })
+                self.intern(if universal { TermNode::Forall(all.into(), body) } else { TermNode::Exists(all.into(), body) })
             }
-            (_, true) => self.intern(Node::Forall(used.into(), body)),
-            (_, false) => self.intern(Node::Exists(used.into(), body)),
+            (_, true) => self.intern(TermNode::Forall(used.into(), body)),
+            (_, false) => self.intern(TermNode::Exists(used.into(), body)),
         }
     }
 
     /// `{ variable | body }`.
     pub fn comprehension(&mut self, variable: Var, body: Term) -> Term {
         // η: {e | e ∈ S} is S.
-        if let Node::Member(e, set) = *self.node(body)
-            && *self.node(e) == Node::Var(variable)
+        if let TermNode::Member(e, set) = *self.node(body)
+            && *self.node(e) == TermNode::Var(variable)
             && !self.free(set).contains(&variable)
         {
             return set;
         }
-        self.intern(Node::Comprehension(variable, body))
+        self.intern(TermNode::Comprehension(variable, body))
     }
     /// `element ∈ set`; a comprehension's body is put in its place.
     pub fn member(&mut self, element: Term, set: Term) -> Term {
         match *self.node(set) {
-            Node::Comprehension(variable, body) => self.substitute(body, &[(variable, element)]),
-            _ => self.intern(Node::Member(element, set)),
+            TermNode::Comprehension(variable, body) => self.substitute(body, &[(variable, element)]),
+            _ => self.intern(TermNode::Member(element, set)),
         }
     }
     /// `|set|`.
     pub fn card(&mut self, set: Term) -> Term {
-        if let Node::Comprehension(variable, body) = *self.node(set)
-            && let Node::Bool(all) = *self.node(body)
+        if let TermNode::Comprehension(variable, body) = *self.node(set)
+            && let TermNode::Bool(all) = *self.node(body)
             && (self.variable_sort(variable) == Sort::Process || !all)
         {
             return if all { self.n() } else { self.int(0) };
         }
-        self.intern(Node::Card(set))
+        self.intern(TermNode::Card(set))
     }
     fn pointwise(&mut self, sets: &[Term], of: impl Fn(&mut Terms, Vec<Term>) -> Term) -> Term {
         let element = self.sort(sets[0]).element().expect("a set");
@@ -336,14 +336,14 @@ impl Terms {
         if !map.iter().any(|(v, _)| self.free(term).contains(v)) {
             return term;
         }
-        if let Node::Var(v) = *self.node(term) {
+        if let TermNode::Var(v) = *self.node(term) {
             return map.iter().find(|(from, _)| *from == v).map_or(term, |&(_, to)| to);
         }
         if let Some(&done) = memo.get(&term) {
             return done;
         }
         let node = self.node(term).clone();
-        if let Node::Forall(bound, _) | Node::Exists(bound, _) = &node {
+        if let TermNode::Forall(bound, _) | TermNode::Exists(bound, _) = &node {
             let caught = map.iter().any(|&(_, to)| bound.iter().any(|v| self.free(to).contains(v)));
             assert!(!caught, "binders are unique: {}", self.show(term));
         }
@@ -357,7 +357,7 @@ impl Terms {
         &mut self,
         term: Term,
         memo: &mut std::collections::BTreeMap<Term, Term>,
-        rule: &dyn Fn(&mut Terms, &Node) -> Option<Term>,
+        rule: &dyn Fn(&mut Terms, &TermNode) -> Option<Term>,
     ) -> Term {
         if let Some(&done) = memo.get(&term) {
             return done;
@@ -386,35 +386,35 @@ impl Terms {
         let node = self.node(term).clone();
         let children: Vec<Term> = self.children(term).into_iter().map(|c| self.replace_symbols(c, map, memo)).collect();
         let result = match node {
-            Node::App(fun, _) => self.app(map.get(&fun).copied().unwrap_or(fun), &children),
+            TermNode::App(fun, _) => self.app(map.get(&fun).copied().unwrap_or(fun), &children),
             _ => self.rebuild(&node, &children),
         };
         memo.insert(term, result);
         result
     }
     /// `node` with other children, in the order of [`Terms::children`].
-    pub fn rebuild(&mut self, node: &Node, c: &[Term]) -> Term {
+    pub fn rebuild(&mut self, node: &TermNode, c: &[Term]) -> Term {
         match node {
-            Node::Bool(_) | Node::Int(_) | Node::Var(_) => self.intern(node.clone()),
-            Node::App(fun, _) => self.app(*fun, c),
-            Node::And(_) => self.and(c.iter().copied()),
-            Node::Or(_) => self.or(c.iter().copied()),
-            Node::Add(_) => self.add(c.iter().copied()),
-            Node::Not(_) => self.not(c[0]),
-            Node::Mul(k, _) => self.times(*k, c[0]),
-            Node::Forall(vars, _) => self.forall(vars, c[0]),
-            Node::Exists(vars, _) => self.exists(vars, c[0]),
-            Node::Card(_) => self.card(c[0]),
-            Node::Comprehension(var, _) => self.comprehension(*var, c[0]),
-            Node::Eq(..) => self.eq(c[0], c[1]),
-            Node::Le(..) => self.le(c[0], c[1]),
-            Node::Lt(..) => self.lt(c[0], c[1]),
-            Node::Member(..) => self.member(c[0], c[1]),
-            Node::Ite(..) => self.ite(c[0], c[1], c[2]),
+            TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => self.intern(node.clone()),
+            TermNode::App(fun, _) => self.app(*fun, c),
+            TermNode::And(_) => self.and(c.iter().copied()),
+            TermNode::Or(_) => self.or(c.iter().copied()),
+            TermNode::Add(_) => self.add(c.iter().copied()),
+            TermNode::Not(_) => self.not(c[0]),
+            TermNode::Mul(k, _) => self.times(*k, c[0]),
+            TermNode::Forall(vars, _) => self.forall(vars, c[0]),
+            TermNode::Exists(vars, _) => self.exists(vars, c[0]),
+            TermNode::Card(_) => self.card(c[0]),
+            TermNode::Comprehension(var, _) => self.comprehension(*var, c[0]),
+            TermNode::Eq(..) => self.eq(c[0], c[1]),
+            TermNode::Le(..) => self.le(c[0], c[1]),
+            TermNode::Lt(..) => self.lt(c[0], c[1]),
+            TermNode::Member(..) => self.member(c[0], c[1]),
+            TermNode::Ite(..) => self.ite(c[0], c[1], c[2]),
         }
     }
 
-    fn intern(&mut self, node: Node) -> Term {
+    fn intern(&mut self, node: TermNode) -> Term {
         if let Some(&term) = self.index.get(&node) {
             return term;
         }
@@ -427,7 +427,7 @@ impl Terms {
         self.index.insert(node, term);
         term
     }
-    fn facts_of(&self, node: &Node) -> Facts {
+    fn facts_of(&self, node: &TermNode) -> Facts {
         let mut facts = Facts { sort: Sort::Bool, quantified: false, counts: false, open: false };
         let mut join = |terms: &[Term]| {
             for &t in terms {
@@ -436,60 +436,60 @@ impl Terms {
             }
         };
         let sort = match node {
-            Node::Bool(_) => Sort::Bool,
-            Node::Int(_) => Sort::Int,
-            Node::Var(v) => self.variable_sort(*v),
-            Node::App(fun, list) => {
+            TermNode::Bool(_) => Sort::Bool,
+            TermNode::Int(_) => Sort::Int,
+            TermNode::Var(v) => self.variable_sort(*v),
+            TermNode::App(fun, list) => {
                 join(list);
                 self.symbol(*fun).result
             }
-            Node::And(list) | Node::Or(list) => {
+            TermNode::And(list) | TermNode::Or(list) => {
                 join(list);
                 Sort::Bool
             }
-            Node::Add(list) => {
+            TermNode::Add(list) => {
                 join(list);
                 list.iter().map(|&t| self.sort(t)).find(|&s| s != Sort::Int).unwrap_or(Sort::Int)
             }
-            Node::Not(a) => {
+            TermNode::Not(a) => {
                 join(&[*a]);
                 Sort::Bool
             }
-            Node::Mul(_, a) => {
+            TermNode::Mul(_, a) => {
                 join(&[*a]);
                 self.sort(*a)
             }
-            Node::Eq(a, b) | Node::Le(a, b) | Node::Lt(a, b) | Node::Member(a, b) => {
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => {
                 join(&[*a, *b]);
                 Sort::Bool
             }
-            Node::Ite(c, a, b) => {
+            TermNode::Ite(c, a, b) => {
                 join(&[*c, *a, *b]);
-                if matches!(self.node(*a), Node::Int(_)) { self.sort(*b) } else { self.sort(*a) }
+                if matches!(self.node(*a), TermNode::Int(_)) { self.sort(*b) } else { self.sort(*a) }
             }
-            Node::Forall(_, a) | Node::Exists(_, a) => {
+            TermNode::Forall(_, a) | TermNode::Exists(_, a) => {
                 join(&[*a]);
                 facts.quantified = true;
                 Sort::Bool
             }
-            Node::Card(a) => {
+            TermNode::Card(a) => {
                 join(&[*a]);
                 facts.counts = true;
                 Sort::Int
             }
-            Node::Comprehension(v, _) => {
+            TermNode::Comprehension(v, _) => {
                 // What is inside a comprehension is its definition's business.
                 self.variable_sort(*v).set().expect("there are no sets of truth values or of sets")
             }
         };
         Facts { sort, ..facts }
     }
-    fn free_variables(&self, node: &Node) -> Box<[Var]> {
+    fn free_variables(&self, node: &TermNode) -> Box<[Var]> {
         let mut free = std::collections::BTreeSet::new();
         let bound: &[Var] = match node {
-            Node::Var(v) => return [*v].into(),
-            Node::Forall(vars, _) | Node::Exists(vars, _) => vars,
-            Node::Comprehension(v, _) => std::slice::from_ref(v),
+            TermNode::Var(v) => return [*v].into(),
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => vars,
+            TermNode::Comprehension(v, _) => std::slice::from_ref(v),
             _ => &[],
         };
         for child in Terms::children_of(node) {

@@ -2,16 +2,16 @@
 //!
 //! Worked example: `2·n < 3·|A|` is `0 < 3·|A| − 2·n`.
 
-use super::{Node, Term, Terms};
+use super::{Term, TermNode, Terms};
 use std::collections::BTreeMap;
 
 /// A sum as coefficients and a constant.
 pub fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
     fn collect(terms: &Terms, t: Term, factor: i64, sum: &mut BTreeMap<Term, i64>, constant: &mut i64) {
         match terms.node(t) {
-            Node::Int(k) => *constant += factor * k,
-            Node::Add(list) => list.iter().for_each(|part| collect(terms, *part, factor, sum, constant)),
-            Node::Mul(k, inner) => collect(terms, *inner, factor * k, sum, constant),
+            TermNode::Int(k) => *constant += factor * k,
+            TermNode::Add(list) => list.iter().for_each(|part| collect(terms, *part, factor, sum, constant)),
+            TermNode::Mul(k, inner) => collect(terms, *inner, factor * k, sum, constant),
             _ => *sum.entry(t).or_default() += factor,
         }
     }
@@ -24,11 +24,11 @@ pub fn linear(terms: &Terms, t: Term) -> (BTreeMap<Term, i64>, i64) {
 /// `a < b` (`strict`) or `a ≤ b` as `0 < sum` or `0 ≤ sum`.
 pub fn difference(terms: &Terms, t: Term) -> Option<(BTreeMap<Term, i64>, i64, bool)> {
     let (a, b, strict) = match *terms.node(t) {
-        Node::Lt(a, b) => (a, b, true),
-        Node::Le(a, b) => (a, b, false),
-        Node::Not(inner) => match *terms.node(inner) {
-            Node::Lt(a, b) => (b, a, false),
-            Node::Le(a, b) => (b, a, true),
+        TermNode::Lt(a, b) => (a, b, true),
+        TermNode::Le(a, b) => (a, b, false),
+        TermNode::Not(inner) => match *terms.node(inner) {
+            TermNode::Lt(a, b) => (b, a, false),
+            TermNode::Le(a, b) => (b, a, true),
             _ => return None,
         },
         _ => return None,

@@ -1,16 +1,16 @@
 //! The parts of a formula, and the same formula with other variables: binders are unique, so what is used twice gets its own.
 
-use super::{Node, Term, Terms, Var};
+use super::{Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 impl Terms {
     /// The parts of a conjunction; of a negated disjunction as well.
     pub fn conjuncts(&mut self, t: Term) -> Vec<Term> {
         match self.node(t).clone() {
-            Node::And(list) => list.to_vec(),
-            Node::Bool(true) => vec![],
-            Node::Not(inner) => match self.node(inner).clone() {
-                Node::Or(list) => list.iter().map(|part| self.not(*part)).collect(),
+            TermNode::And(list) => list.to_vec(),
+            TermNode::Bool(true) => vec![],
+            TermNode::Not(inner) => match self.node(inner).clone() {
+                TermNode::Or(list) => list.iter().map(|part| self.not(*part)).collect(),
                 _ => vec![t],
             },
             _ => vec![t],
@@ -26,8 +26,8 @@ impl Terms {
         }
         let node = self.node(t).clone();
         let bound: &[Var] = match &node {
-            Node::Forall(bound, _) | Node::Exists(bound, _) => bound,
-            Node::Comprehension(bound, _) => std::slice::from_ref(bound),
+            TermNode::Forall(bound, _) | TermNode::Exists(bound, _) => bound,
+            TermNode::Comprehension(bound, _) => std::slice::from_ref(bound),
             _ => &[],
         };
         let mut fresh = vec![];
@@ -40,9 +40,9 @@ impl Terms {
         }
         let children: Vec<Term> = self.children(t).into_iter().map(|c| self.rename(c, map)).collect();
         let result = match node {
-            Node::Forall(..) => self.forall(&fresh, children[0]),
-            Node::Exists(..) => self.exists(&fresh, children[0]),
-            Node::Comprehension(..) => self.comprehension(fresh[0], children[0]),
+            TermNode::Forall(..) => self.forall(&fresh, children[0]),
+            TermNode::Exists(..) => self.exists(&fresh, children[0]),
+            TermNode::Comprehension(..) => self.comprehension(fresh[0], children[0]),
             node => self.rebuild(&node, &children),
         };
         map.insert(t, result);

@@ -1,6 +1,6 @@
 //! Terms for people: `3·|{j | j ∈ HO(i) ∧ x(j) = v}| > 2·n`.
 
-use super::{Node, Term, Terms, Var};
+use super::{Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// How names are written.
@@ -46,12 +46,12 @@ impl Writer<'_> {
     /// `level`: how tightly the surroundings bind; 0 nothing, 1 `∨`, 2 `∧`, 3 `¬` and comparisons, 4 `+`, 5 `·`.
     fn write(&self, term: Term, level: u8, out: &mut String) {
         let own = match self.terms.node(term) {
-            Node::Forall(..) | Node::Exists(..) | Node::Ite(..) => 0,
-            Node::Or(_) => 1,
-            Node::And(_) => 2,
-            Node::Eq(..) | Node::Le(..) | Node::Lt(..) | Node::Member(..) => 3,
-            Node::Add(_) => 4,
-            Node::Mul(..) => 5,
+            TermNode::Forall(..) | TermNode::Exists(..) | TermNode::Ite(..) => 0,
+            TermNode::Or(_) => 1,
+            TermNode::And(_) => 2,
+            TermNode::Eq(..) | TermNode::Le(..) | TermNode::Lt(..) | TermNode::Member(..) => 3,
+            TermNode::Add(_) => 4,
+            TermNode::Mul(..) => 5,
             _ => 6,
         };
         let wrap = own < level || (own == level && own < 4 && own > 0);
@@ -66,10 +66,10 @@ impl Writer<'_> {
 
     fn write_node(&self, term: Term, own: u8, out: &mut String) {
         match self.terms.node(term) {
-            Node::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
-            Node::Int(value) => out.push_str(&value.to_string()),
-            Node::Var(v) => out.push_str(&self.label(*v)),
-            Node::App(fun, list) => {
+            TermNode::Bool(value) => out.push_str(if *value { "true" } else { "false" }),
+            TermNode::Int(value) => out.push_str(&value.to_string()),
+            TermNode::Var(v) => out.push_str(&self.label(*v)),
+            TermNode::App(fun, list) => {
                 out.push_str(&self.wording.symbol(&self.terms.symbol(*fun).name));
                 if !list.is_empty() {
                     out.push('(');
@@ -77,28 +77,28 @@ impl Writer<'_> {
                     out.push(')');
                 }
             }
-            Node::Not(a) => match self.terms.node(*a) {
-                Node::Eq(x, y) => self.join(&[*x, *y], " ≠ ", own.min(3), out),
-                Node::Member(x, y) => self.join(&[*x, *y], " ∉ ", own.min(3), out),
-                Node::Le(x, y) => self.join(&[*y, *x], " < ", own.min(3), out),
-                Node::Lt(x, y) => self.join(&[*y, *x], " ≤ ", own.min(3), out),
+            TermNode::Not(a) => match self.terms.node(*a) {
+                TermNode::Eq(x, y) => self.join(&[*x, *y], " ≠ ", own.min(3), out),
+                TermNode::Member(x, y) => self.join(&[*x, *y], " ∉ ", own.min(3), out),
+                TermNode::Le(x, y) => self.join(&[*y, *x], " < ", own.min(3), out),
+                TermNode::Lt(x, y) => self.join(&[*y, *x], " ≤ ", own.min(3), out),
                 _ => {
                     out.push('¬');
                     self.write(*a, 6, out);
                 }
             },
-            Node::And(list) => self.join(list, " ∧ ", own, out),
-            Node::Or(list) => self.join(list, " ∨ ", own, out),
-            Node::Add(list) => self.join(list, " + ", own, out),
-            Node::Eq(a, b) => self.join(&[*a, *b], " = ", own, out),
-            Node::Le(a, b) => self.join(&[*a, *b], " ≤ ", own, out),
-            Node::Lt(a, b) => self.join(&[*a, *b], " < ", own, out),
-            Node::Member(a, b) => self.join(&[*a, *b], " ∈ ", own, out),
-            Node::Mul(k, a) => {
+            TermNode::And(list) => self.join(list, " ∧ ", own, out),
+            TermNode::Or(list) => self.join(list, " ∨ ", own, out),
+            TermNode::Add(list) => self.join(list, " + ", own, out),
+            TermNode::Eq(a, b) => self.join(&[*a, *b], " = ", own, out),
+            TermNode::Le(a, b) => self.join(&[*a, *b], " ≤ ", own, out),
+            TermNode::Lt(a, b) => self.join(&[*a, *b], " < ", own, out),
+            TermNode::Member(a, b) => self.join(&[*a, *b], " ∈ ", own, out),
+            TermNode::Mul(k, a) => {
                 out.push_str(&format!("{k}·"));
                 self.write(*a, own, out);
             }
-            Node::Ite(c, a, b) => {
+            TermNode::Ite(c, a, b) => {
                 out.push_str("if ");
                 self.write(*c, 1, out);
                 out.push_str(" then ");
@@ -106,19 +106,19 @@ impl Writer<'_> {
                 out.push_str(" else ");
                 self.write(*b, 1, out);
             }
-            Node::Forall(vars, body) | Node::Exists(vars, body) => {
-                out.push(if matches!(self.terms.node(term), Node::Forall(..)) { '∀' } else { '∃' });
+            TermNode::Forall(vars, body) | TermNode::Exists(vars, body) => {
+                out.push(if matches!(self.terms.node(term), TermNode::Forall(..)) { '∀' } else { '∃' });
                 let names: Vec<String> = vars.iter().map(|&v| self.label(v)).collect();
                 out.push_str(&names.join(","));
                 out.push_str(". ");
                 self.write(*body, 0, out);
             }
-            Node::Card(set) => {
+            TermNode::Card(set) => {
                 out.push('|');
                 self.write(*set, 0, out);
                 out.push('|');
             }
-            Node::Comprehension(v, body) => {
+            TermNode::Comprehension(v, body) => {
                 out.push_str(&format!("{{{} | ", self.label(*v)));
                 self.write(*body, 0, out);
                 out.push('}');

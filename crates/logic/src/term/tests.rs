@@ -1,4 +1,4 @@
-use super::{Node, Role, Sort, Terms};
+use super::{Role, Sort, TermNode, Terms};
 
 #[test]
 fn constructors_simplify() {
@@ -59,7 +59,7 @@ fn substitution_goes_under_binders() {
     let closed = t.substitute(all, &[(i, c)]);
     assert_eq!(t.show(closed), "∀j1. R(c, j1)");
     assert!(!t.facts(closed).open && t.facts(closed).quantified);
-    assert!(matches!(t.node(closed), Node::Forall(..)));
+    assert!(matches!(t.node(closed), TermNode::Forall(..)));
 }
 
 #[test]

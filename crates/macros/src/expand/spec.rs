@@ -4,7 +4,7 @@
 use super::{problem_marker, source, with_item};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Marked};
-use heardof_syntax::parse::marks::Kind;
+use heardof_syntax::parse::marks::MarkKind;
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::Path;
@@ -72,29 +72,29 @@ pub fn register(marked: &Marked, problem: Option<&str>, path: &TokenStream, erro
     }
 }
 
-/// The mark as a value of the core's `Kind`.
-fn kind(kind: &Kind) -> TokenStream {
+/// The mark as a value of the core's `SpecKind`.
+fn kind(kind: &MarkKind) -> TokenStream {
     let rounds = |paths: &[Path]| {
         let names = paths.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string());
         quote!(::heardof::__private::std::vec![#(::heardof::__private::std::string::String::from(#names)),*])
     };
     let variant = match kind {
-        Kind::Initial => quote!(Initial),
-        Kind::Resilience => quote!(Resilience),
-        Kind::Safety => quote!(Safety),
-        Kind::Property => quote!(Property),
-        Kind::Lemma(paths) => {
+        MarkKind::Initial => quote!(Initial),
+        MarkKind::Resilience => quote!(Resilience),
+        MarkKind::Safety => quote!(Safety),
+        MarkKind::Property => quote!(Property),
+        MarkKind::Lemma(paths) => {
             let rounds = rounds(paths);
             quote!(Lemma { rounds: #rounds })
         }
-        Kind::Termination => quote!(Termination),
-        Kind::Invariant => quote!(Invariant(::heardof::__private::Boundary::Phase)),
-        Kind::Always => quote!(Invariant(::heardof::__private::Boundary::Always)),
-        Kind::Before(paths) => {
+        MarkKind::Termination => quote!(Termination),
+        MarkKind::Invariant => quote!(Invariant(::heardof::__private::Boundary::Phase)),
+        MarkKind::Always => quote!(Invariant(::heardof::__private::Boundary::Always)),
+        MarkKind::Before(paths) => {
             let rounds = rounds(paths);
             quote!(Invariant(::heardof::__private::Boundary::Before(#rounds)))
         }
-        Kind::Liveness(paths, stage) => {
+        MarkKind::Liveness(paths, stage) => {
             let rounds = rounds(paths);
             let stage = match stage {
                 Some(k) => quote!(::heardof::__private::std::option::Option::Some(#k)),
@@ -102,10 +102,10 @@ fn kind(kind: &Kind) -> TokenStream {
             };
             quote!(Liveness { rounds: #rounds, stage: #stage })
         }
-        Kind::Progress(stage, paths) => {
+        MarkKind::Progress(stage, paths) => {
             let before = rounds(paths);
             quote!(Progress { stage: #stage, before: #before })
         }
     };
-    quote!(::heardof::__private::Kind::#variant)
+    quote!(::heardof::__private::SpecKind::#variant)
 }

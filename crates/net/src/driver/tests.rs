@@ -41,8 +41,8 @@ fn on_a_disk_that_fails(cluster: &Cluster, options: &Options, told: Told) -> (Re
     let mut opened = Host::open(cluster, &identity, options.storage.as_deref(), 0).expect("a folder and a port");
     Fails::on(opened.0.disk.as_mut().expect("it has a folder"), told);
     let outcome = run_on::<Algorithm>(opened, cluster, me, 4, options, &mut |news| match news {
-        News::DiskFull => said.push("full"),
-        News::DiskHasRoom => said.push("has room"),
+        Event::DiskFull => said.push("full"),
+        Event::DiskHasRoom => said.push("has room"),
         _ => {}
     });
     (outcome, said)

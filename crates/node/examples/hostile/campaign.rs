@@ -2,7 +2,7 @@
 //! decided stays decided.
 
 use crate::mutate::{Aim, MUTATIONS, Mutation, Mutator};
-use crate::record::{Recording, Subject, Value, config, record};
+use crate::record::{Recording, Target, Value, config, record};
 use heardof_core::Pid;
 use heardof_node::limits::{EARLY_BYTES, MAX_FRAME, MAX_MESSAGES_PER_FRAME, ROUNDS_OF_ITS_OWN, ROUNDS_TO_SHARE};
 use heardof_node::{App, Config, Counters, InstanceId, Join, Node, Output};
@@ -58,7 +58,7 @@ struct Log {
     count: u64,
 }
 
-impl<P: Subject> App<P> for Log {
+impl<P: Target> App<P> for Log {
     fn join(&mut self, instance: InstanceId) -> Join<P> {
         if instance < self.open || self.decided.contains_key(&instance) {
             return Join::Finished;
@@ -90,7 +90,7 @@ impl Drop for Where {
 }
 
 /// An attack on a node that lasts, in parts.
-pub struct Attack<P: Subject> {
+pub struct Attack<P: Target> {
     plan: Plan,
     recording: Recording,
     node: Node<P>,
@@ -101,7 +101,7 @@ pub struct Attack<P: Subject> {
     report: Report,
 }
 
-impl<P: Subject> Attack<P> {
+impl<P: Target> Attack<P> {
     pub fn new(plan: Plan) -> Self {
         let mut recording = record::<P>(plan.seed, plan.park);
         recording.frames.extend(record::<P>(plan.seed + 1, !plan.park).frames);

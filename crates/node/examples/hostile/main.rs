@@ -18,7 +18,7 @@ use allocation_counter::{AllocationInfo, measure};
 use campaign::{Attack, MAX_INSTANCES, Plan, Report};
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use mutate::MUTATIONS;
-use record::{Subject, Value};
+use record::{Target, Value};
 use std::process::ExitCode;
 
 const PARTS: u64 = 4;
@@ -66,7 +66,7 @@ fn by_kind(frames: u64, seed: u64) {
     }
 }
 
-fn attack<P: Subject>(plan: Plan) -> bool {
+fn attack<P: Target>(plan: Plan) -> bool {
     let mut attack = Attack::<P>::new(plan);
     let parts: Vec<AllocationInfo> = (0..PARTS).map(|k| measure(|| attack.part(k, PARTS))).collect();
     let report = attack.report();

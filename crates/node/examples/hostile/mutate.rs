@@ -4,7 +4,7 @@ use crate::record::{CLUSTER, FINGERPRINT, Random, Recording};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_node::limits::{EARLY_PER_SENDER, MAX_FRAME, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROUNDS_AHEAD};
-use heardof_node::wire::{self, CHECKSUM, HEADER, Header, Kind, Section};
+use heardof_node::wire::{self, CHECKSUM, HEADER, Header, Section, SectionKind};
 
 /// What is done to a frame, and how often: names are printed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -182,7 +182,10 @@ impl<'a> Mutator<'a> {
                 let k = self.random.below(sections.len().max(1) as u64) as usize;
                 let Some(section) = sections.get_mut(k) else { return };
                 match self.random.below(4) {
-                    0 => section.kind = *self.random.pick(&[Kind::Message, Kind::Pull, Kind::Ask, Kind::Decision]),
+                    0 => {
+                        section.kind =
+                            *self.random.pick(&[SectionKind::Message, SectionKind::Pull, SectionKind::Ask, SectionKind::Decision])
+                    }
                     1 => section.instance = self.number(aim.instance),
                     2 => {
                         let near = 1 << self.random.below(15);
@@ -202,7 +205,7 @@ impl<'a> Mutator<'a> {
             Mutation::Long => {
                 let payload = vec![self.random.below(256) as u8; MAX_MESSAGE - self.random.below(50) as usize];
                 let round = aim.round + self.random.below(64);
-                wire::put_section(out, &Section { kind: Kind::Message, instance: aim.instance, count: 1, round, payload: &payload });
+                wire::put_section(out, &Section { kind: SectionKind::Message, instance: aim.instance, count: 1, round, payload: &payload });
                 return;
             }
             Mutation::Noise => {

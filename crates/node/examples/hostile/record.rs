@@ -4,7 +4,7 @@ use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
-use heardof_node::wire::{self, Kind, Section};
+use heardof_node::wire::{self, Section, SectionKind};
 use heardof_node::{App, Config, InstanceId, Join, Node, Output, Timing};
 
 /// A value of 16 bytes.
@@ -36,7 +36,7 @@ impl Random {
 }
 
 /// An algorithm that is attacked.
-pub trait Subject: Process<Input = Value> {
+pub trait Target: Process<Input = Value> {
     const NAME: &'static str;
     /// How many processes run it.
     const N: usize;
@@ -44,7 +44,7 @@ pub trait Subject: Process<Input = Value> {
     fn decision(&self) -> Option<Value>;
 }
 
-impl Subject for LastVoting<Value> {
+impl Target for LastVoting<Value> {
     const NAME: &'static str = "last_voting";
     const N: usize = 3;
     fn parameters() -> Leader {
@@ -55,7 +55,7 @@ impl Subject for LastVoting<Value> {
     }
 }
 
-impl Subject for OneThirdRule<Value> {
+impl Target for OneThirdRule<Value> {
     const NAME: &'static str = "one_third_rule";
     const N: usize = 4;
     fn parameters() {}
@@ -86,21 +86,21 @@ impl Recording {
 /// Joins with its own value.
 struct Joins(u64);
 
-impl<P: Subject> App<P> for Joins {
+impl<P: Target> App<P> for Joins {
     fn join(&mut self, instance: InstanceId) -> Join<P> {
         Join::Yes { parameters: P::parameters(), input: (instance, self.0) }
     }
     fn decided(&mut self, _: InstanceId, _: &P, _: Option<Pid>) {}
 }
 
-struct Cluster<P: Subject> {
+struct Cluster<P: Target> {
     nodes: Vec<Node<P>>,
     now: u64,
     random: Random,
     frames: Vec<(Pid, Vec<u8>)>,
 }
 
-impl<P: Subject> Cluster<P> {
+impl<P: Target> Cluster<P> {
     /// Takes what process `k` has to tell, as a disk does that is never late, and hands over what it sends.
     fn drain(&mut self, k: usize) {
         let mut durable = vec![];
@@ -129,7 +129,7 @@ impl<P: Subject> Cluster<P> {
 }
 
 /// Records `INSTANCES` instances, proposed a few at a time by some of the processes.
-pub fn record<P: Subject>(seed: u64, park: bool) -> Recording {
+pub fn record<P: Target>(seed: u64, park: bool) -> Recording {
     let node = |k| Node::new(config(k, P::N, park)).expect("a node");
     let mut cluster = Cluster::<P> { nodes: (0..P::N).map(node).collect(), now: 0, random: Random(seed), frames: vec![] };
     for k in 0..P::N {
@@ -153,7 +153,7 @@ pub fn record<P: Subject>(seed: u64, park: bool) -> Recording {
     }
     let recording = Recording { frames: cluster.frames, phase: P::Rounds::len() as u64 };
     let sections = recording.sections();
-    for kind in [Kind::Message, Kind::Decision] {
+    for kind in [SectionKind::Message, SectionKind::Decision] {
         assert!(sections.iter().any(|section| section.kind == kind), "a recording without {kind:?}");
     }
     recording

@@ -2,11 +2,11 @@
 
 use super::Extra;
 use crate::InstanceId;
+use crate::injected_bug::{Bug, credited, injected};
 use crate::limits::HISTORY_ROUNDS;
-use crate::planted::{Bug, credited, planted};
 use crate::send_queues::TooLarge;
 use crate::shared::{Doing, Shared};
-use crate::wire::Kind;
+use crate::wire::SectionKind;
 use heardof_core::process::{PooledVisitor, Process, Progress, Round, Rounds, State};
 use heardof_core::value::{Value, decode_all, digest_bytes};
 use heardof_core::{Context, Datum, Mailbox, Map, Outbox, Pid, Pool};
@@ -46,7 +46,7 @@ impl Asked {
     fn of<P: Process, R: Round<P>>(state: &P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>, shared: &mut Shared) -> Asked {
         match shared.run(Doing::Ready, || R::ready(state, mailbox, ctx)) {
             Progress::GoAhead => Asked::Go,
-            Progress::Block if !planted(Bug::BlockIgnored) => Asked::Block,
+            Progress::Block if !injected(Bug::BlockIgnored) => Asked::Block,
             Progress::Deadline | Progress::Sync(_) if mailbox.len() == ctx.n() => Asked::Go,
             Progress::Deadline | Progress::Block => Asked::Wait,
             // More than there can be is more than there are.
@@ -87,7 +87,7 @@ impl<P: Process> Enter<'_, P> {
         } else if to.index() < self.ctx.n() {
             let Shared { send_queues, doing, counters, .. } = &mut *self.shared;
             *doing = Doing::Send;
-            let sent = send_queues.send(to, Kind::Message, self.id, self.round, |out| message.encode(out))?;
+            let sent = send_queues.send(to, SectionKind::Message, self.id, self.round, |out| message.encode(out))?;
             *doing = Doing::Node;
             counters.lane_full += u64::from(!sent);
         }
@@ -115,7 +115,7 @@ impl<P: Process> Enter<'_, P> {
         }
         // A message of a later round asks as well; who is not sent one is asked, for it may have retired.
         for q in unheard.iter().filter(|q| outbox.message_to(**q).is_none()) {
-            self.shared.send(*q, Kind::Ask, self.id, self.round, &[]);
+            self.shared.send(*q, SectionKind::Ask, self.id, self.round, &[]);
         }
         self.shared.unheard = unheard;
     }
@@ -247,10 +247,10 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
         if by_deadline || shared.config.record || shared.config.tell {
             write_down(state, mailbox, shared, by_deadline);
         }
-        if why != Why::CatchUp || !planted(Bug::UpdateSkipped) {
+        if why != Why::CatchUp || !injected(Bug::UpdateSkipped) {
             shared.run(Doing::Update, || R::update(state, mailbox, ctx));
         }
-        if !planted(Bug::MailboxStays) {
+        if !injected(Bug::MailboxStays) {
             pool.take_back(mailbox);
         }
         true

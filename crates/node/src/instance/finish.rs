@@ -5,9 +5,9 @@ use super::calls::outputs;
 use super::life::Life;
 use super::{Instance, Turn};
 use crate::decision::{self, Decision};
+use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
 use crate::output::Output;
-use crate::planted::{Bug, planted};
 use crate::shared::Shared;
 use crate::wire::Section;
 use heardof_core::Pid;
@@ -18,7 +18,7 @@ use heardof_core::value::Value;
 impl<P: Process> Instance<P> {
     /// The instance ends; stragglers are told what it was told, or its own state.
     pub(super) fn retire(&mut self, turn: &mut Turn<'_, P>, end: End) {
-        if !planted(Bug::PlaceStays) {
+        if !injected(Bug::PlaceStays) {
             self.give_back(turn.pools);
         }
         self.retire_empty(turn, end);

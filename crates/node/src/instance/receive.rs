@@ -3,9 +3,9 @@
 use super::calls::{Asked, Hear, Heard, Senders};
 use super::life::Life;
 use super::{Instance, Turn};
+use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_ROUNDS_AHEAD;
-use crate::planted::{Bug, planted};
-use crate::wire::{Kind, Section};
+use crate::wire::{Section, SectionKind};
 use heardof_core::Pid;
 use heardof_core::process::{Process, Rounds};
 
@@ -14,15 +14,15 @@ impl<P: Process> Instance<P> {
     /// timer is set as it was, and it goes on.
     #[inline(always)]
     pub(crate) fn section(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) -> bool {
-        if self.life.is_in_round() && section.kind == Kind::Message && section.round == self.round {
+        if self.life.is_in_round() && section.kind == SectionKind::Message && section.round == self.round {
             return self.message(turn, from, section.payload);
         }
         match (self.life, section.kind) {
-            (Life::Stopped, _) | (_, Kind::Here) => {}
+            (Life::Stopped, _) | (_, SectionKind::Here) => {}
             // A helping instance does not retire on a decision: where two processes may lie, two decisions convince no other process.
-            (Life::Retired, _) | (Life::Helping(_), Kind::Decision) => self.answer(turn.shared, from, section),
-            (_, Kind::Decision) => self.receive_decision(turn, from, section.payload),
-            (_, Kind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
+            (Life::Retired, _) | (Life::Helping(_), SectionKind::Decision) => self.answer(turn.shared, from, section),
+            (_, SectionKind::Decision) => self.receive_decision(turn, from, section.payload),
+            (_, SectionKind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
             (_, kind) => {
                 if section.round > self.round && section.round - self.round > MAX_ROUNDS_AHEAD {
                     turn.shared.counters.messages_too_far_ahead += 1;
@@ -36,7 +36,7 @@ impl<P: Process> Instance<P> {
 
     /// Communication closure: a message counts in its round alone.
     fn is_now(&self, round: u64) -> bool {
-        round == self.round || planted(Bug::LateCounts) && round < self.round || planted(Bug::EarlyCounts) && round > self.round
+        round == self.round || injected(Bug::LateCounts) && round < self.round || injected(Bug::EarlyCounts) && round > self.round
     }
 
     /// A message of the current round; whether more happened than that it was heard.
@@ -63,21 +63,21 @@ impl<P: Process> Instance<P> {
     }
 
     /// A message of another round, or a question.
-    fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: Kind, section: &Section<'_>) {
+    fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: SectionKind, section: &Section<'_>) {
         let round = section.round;
-        if turn.shared.passes_on::<P>() && matches!(self.life, Life::Helping(_)) && (kind != Kind::Message || round > self.round) {
+        if turn.shared.passes_on::<P>() && matches!(self.life, Life::Helping(_)) && (kind != SectionKind::Message || round > self.round) {
             // One of several who say the same, perhaps: then that is enough, and else this process takes part again.
             self.decision_for(turn.shared, from).send(turn.shared, from);
         }
         match kind {
-            Kind::Message if round < self.round => {
+            SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
                 self.clock.late(self.round - round);
             }
-            Kind::Message => self.keep(turn, from, round, section.payload),
-            Kind::Pull => self.pulled(turn, from, round),
-            Kind::Here => return,
-            Kind::Ask | Kind::Decision => {}
+            SectionKind::Message => self.keep(turn, from, round, section.payload),
+            SectionKind::Pull => self.pulled(turn, from, round),
+            SectionKind::Here => return,
+            SectionKind::Ask | SectionKind::Decision => {}
         }
         let news = self.note(turn, from, round);
         if news && self.life.is_in_round() {
@@ -89,7 +89,7 @@ impl<P: Process> Instance<P> {
     /// A message of a later round: into its mailbox if that is of this phase, else to the side.
     fn keep(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, payload: &[u8]) {
         let k = u64::from(self.k) + (round - self.round);
-        let k = if planted(Bug::PhasesMixed) { k % P::Rounds::len() as u64 } else { k };
+        let k = if injected(Bug::PhasesMixed) { k % P::Rounds::len() as u64 } else { k };
         if k >= P::Rounds::len() as u64 {
             let early = &mut self.extra.get_or_insert_default().early;
             turn.shared.counters.early_dropped += early.insert(from, round, payload, &mut turn.shared.early);
@@ -176,12 +176,12 @@ impl<P: Process> Instance<P> {
 
     /// A blocked peer asks for the message of a round.
     fn pulled(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) {
-        let kept = self.extra.as_ref().and_then(|extra| extra.history.iter().find(|(r, _)| *r == round || planted(Bug::WrongAnswer)));
+        let kept = self.extra.as_ref().and_then(|extra| extra.history.iter().find(|(r, _)| *r == round || injected(Bug::WrongAnswer)));
         match kept {
             Some((_, outbox)) => {
                 if let Some(message) = outbox.message_to(from) {
                     turn.shared.counters.pulls_answered += 1;
-                    turn.shared.send(from, Kind::Message, self.id, round, message);
+                    turn.shared.send(from, SectionKind::Message, self.id, round, message);
                 }
             }
             None if round < self.round => turn.shared.counters.pulls_too_old += 1,

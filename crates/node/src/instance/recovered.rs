@@ -13,8 +13,8 @@ use super::calls::Encoded;
 use super::life::{Awaits, Life};
 use super::{Initial, Instance, witnesses};
 use crate::app::App;
+use crate::injected_bug::{Bug, injected};
 use crate::limits::HISTORY_ROUNDS;
-use crate::planted::{Bug, planted};
 use crate::shared::{Doing, Shared};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::value::{DecodeError, Value, decode_all, take};
@@ -112,8 +112,8 @@ impl<P: Process> Initial<P> {
     pub(crate) fn recovered(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
         let Remembered { parameters, coin, request, state, history } = remembered;
         let mut initial = Initial::with(shared, round, parameters, state);
-        initial.ctx = initial.ctx.with_coin(coin != planted(Bug::CoinForgotten)).with_request(request);
-        (initial, if planted(Bug::DebtsForgotten) { History::new() } else { history })
+        initial.ctx = initial.ctx.with_coin(coin != injected(Bug::CoinForgotten)).with_request(request);
+        (initial, if injected(Bug::DebtsForgotten) { History::new() } else { history })
     }
 
     /// An instance that is over.
@@ -149,7 +149,7 @@ impl<P: Process> Instance<P> {
 
     /// It waits before `round`, as it did when its record became durable.
     pub(crate) fn recover_into(&mut self, round: u64, history: History) {
-        let round = round + u64::from(planted(Bug::RoundAhead));
+        let round = round + u64::from(injected(Bug::RoundAhead));
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
         self.life.wait_for(Awaits::Disk);
         if !history.is_empty() {

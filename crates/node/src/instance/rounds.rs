@@ -13,9 +13,9 @@ use super::calls::{self, Asked, Asks, Enter, Leave, Why};
 use super::life::{Awaits, Life};
 use super::{Instance, Turn};
 use crate::clock::patience;
+use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_MESSAGE, ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
 use crate::output::{Alarm, Output};
-use crate::planted::{Bug, planted};
 use crate::send_queues::TooLarge;
 use crate::shared::Doing;
 use heardof_core::Phase;
@@ -58,7 +58,7 @@ impl<P: Process> Instance<P> {
         if asked == Asked::Go {
             return Some(Why::Enough);
         }
-        if asked == Asked::Block && !(planted(Bug::BlockExpires) && self.clock.expired(turn.now)) {
+        if asked == Asked::Block && !(injected(Bug::BlockExpires) && self.clock.expired(turn.now)) {
             return None;
         }
         if let Asked::Sync(k) = asked
@@ -66,7 +66,7 @@ impl<P: Process> Instance<P> {
         {
             return None;
         }
-        if self.clock.expired(turn.now) && !planted(Bug::DeadlineIgnored) {
+        if self.clock.expired(turn.now) && !injected(Bug::DeadlineIgnored) {
             return Some(Why::Deadline);
         }
         // Two rounds ahead is too late for grace.
@@ -114,10 +114,10 @@ impl<P: Process> Instance<P> {
         }
         self.advance_context(turn);
         turn.shared.emit(self.id, Output::Persist { round: self.round, bytes: self.remember() });
-        if planted(Bug::SyncExpires) {
+        if injected(Bug::SyncExpires) {
             self.clock.enter(&turn.shared.config.timing, turn.now, false, 1);
         }
-        if planted(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
+        if injected(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
     }
 
     /// Whether the round that has ended, or the phase that begins, is one that the application keeps.
@@ -220,7 +220,7 @@ impl<P: Process> Instance<P> {
         let (mut phase, mut coordinator) = (self.ctx.phase(), self.ctx.coordinator());
         if self.k == 0 {
             phase = Phase::new(self.round as usize / P::Rounds::len());
-            let of_phase = if planted(Bug::CoordinatorStays) { Phase::new(0) } else { phase };
+            let of_phase = if injected(Bug::CoordinatorStays) { Phase::new(0) } else { phase };
             coordinator = turn.shared.run(Doing::Coordinator, || P::coordinator(of_phase, self.ctx.n(), self.ctx.parameters()));
         }
         let coin = turn.shared.coin(self.id, self.round);

@@ -2,10 +2,10 @@
 
 use super::{InstanceId, Node, Start};
 use crate::app::App;
+use crate::injected_bug::{Bug, injected};
 use crate::instance::{Ended, Initial, Remembered};
 use crate::limits::MAX_ROUND;
 use crate::output::Output;
-use crate::planted::{Bug, planted};
 use crate::storage::Entry;
 use crate::{ProposeError, RecoverError};
 use heardof_core::process::Process;
@@ -40,7 +40,7 @@ impl<P: Process> Node<P> {
         self.guarded(self.now, app, |node, app| {
             match todo.take() {
                 None => {}
-                Some(Stored::Retired(_)) if planted(Bug::EndForgotten) => {}
+                Some(Stored::Retired(_)) if injected(Bug::EndForgotten) => {}
                 Some(Stored::Round(round, remembered)) => {
                     let (initial, history) = Initial::recovered(&mut node.shared, round, remembered);
                     let place = node.place(instance, initial);

@@ -4,8 +4,8 @@
 //! are turned round as well.)
 
 use heardof_prove::canonical::text;
-use heardof_prove::condition::{Condition, Kind, Problem};
-use heardof_prove::term::{Fun, Node, Term, Terms, Var};
+use heardof_prove::condition::{Condition, ConditionKind, Problem};
+use heardof_prove::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// Numbers that look random, from a seed (splitmix64).
@@ -90,20 +90,20 @@ impl Copy<'_> {
         }
         let children: Vec<Term> = self.old.children(t).into_iter().map(|c| self.term(c)).collect();
         let copy = match self.old.node(t) {
-            Node::App(fun, _) => self.new.app(self.symbols[fun], &children),
-            Node::Var(v) => {
+            TermNode::App(fun, _) => self.new.app(self.symbols[fun], &children),
+            TermNode::Var(v) => {
                 let v = self.variable(*v);
                 self.new.var(v)
             }
-            Node::Forall(vs, _) => {
+            TermNode::Forall(vs, _) => {
                 let vs: Vec<Var> = vs.iter().map(|v| self.variable(*v)).collect();
                 self.new.forall(&vs, children[0])
             }
-            Node::Exists(vs, _) => {
+            TermNode::Exists(vs, _) => {
                 let vs: Vec<Var> = vs.iter().map(|v| self.variable(*v)).collect();
                 self.new.exists(&vs, children[0])
             }
-            Node::Comprehension(v, _) => {
+            TermNode::Comprehension(v, _) => {
                 let v = self.variable(*v);
                 self.new.comprehension(v, children[0])
             }
@@ -116,7 +116,8 @@ impl Copy<'_> {
 
 /// The nodes of a formula, sorted, without the numbers that say how they hang together.
 fn nodes(terms: &Terms, formula: Term) -> Vec<String> {
-    let alone = Condition { name: String::new(), kind: Kind::Property, hypotheses: vec![], goal: formula, steps: vec![], missing: vec![] };
+    let alone =
+        Condition { name: String::new(), kind: ConditionKind::Property, hypotheses: vec![], goal: formula, steps: vec![], missing: vec![] };
     let is_name = |word: &&str| word.parse::<u64>().is_err();
     let text = text(terms, &alone);
     let mut lines: Vec<String> = text.lines().map(|l| l.split(' ').filter(is_name).collect::<Vec<_>>().join(" ")).collect();

@@ -1,7 +1,7 @@
 //! Proofs of SMT-LIB assertions about processes, in words.
 
 use super::*;
-use crate::condition::{Condition, Kind, Problem};
+use crate::condition::{Condition, ConditionKind, Problem};
 use crate::minimal::minimise;
 use crate::not_tested::not_tested;
 use crate::prove::prove;
@@ -18,7 +18,7 @@ fn explained(assertions: &str) -> Option<Explanation> {
     let mut formulas: Vec<Term> = script.assertions.iter().map(|a| a.formula).collect();
     let goal = script.terms.not(formulas.pop().expect("there is an assertion"));
     let hypotheses = (1..).zip(formulas).map(|(k, formula)| Hypothesis { label: format!("assertion {k}"), formula }).collect();
-    let condition = Condition { name: "test".into(), kind: Kind::Property, hypotheses, goal, steps: vec![], missing: vec![] };
+    let condition = Condition { name: "test".into(), kind: ConditionKind::Property, hypotheses, goal, steps: vec![], missing: vec![] };
     let problem =
         Problem { terms: script.terms, conditions: vec![condition], assumed: vec![], uncovered: vec![], ways: Default::default() };
     let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };

@@ -4,18 +4,18 @@ use super::eval::{Eval, Hearing, Obligation};
 use super::rounds::{Relation, relation};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
-use crate::condition::{Condition, Hypothesis, Kind, Problem};
+use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
 use crate::eliminate::eliminate;
 use crate::origin::Origin;
 use crate::pieces::goals;
-use crate::term::{Fun, Node, Sort, Term, Terms};
+use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos, Speaks};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a specification function is asked about.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Subject {
+pub(super) enum When {
     /// The state at a place, and the heard-of sets of the round after it.
     At(Place),
     /// The states before and after a round.
@@ -26,7 +26,7 @@ pub(super) enum Subject {
 pub(super) struct Assembly<'a> {
     pub(super) world: World<'a>,
     pub(super) algorithm: &'a Algorithm,
-    specs: BTreeMap<(usize, Subject), (Lowered<Term>, Vec<Obligation>)>,
+    specs: BTreeMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
     relations: BTreeMap<(usize, usize), Lowered<Relation>>,
     pub(super) conditions: Vec<Condition>,
     pub(super) assumed: Vec<String>,
@@ -45,9 +45,9 @@ pub(super) struct Draft {
 
 impl Draft {
     /// Adds a hypothesis, unless another label has the same formula.
-    pub(super) fn assume(&mut self, label: String, formula: Term) {
+    pub(super) fn assume(&mut self, origin: Origin<'_>, formula: Term) {
         if !self.hypotheses.iter().any(|h| h.formula == formula) {
-            self.hypotheses.push(Hypothesis { label, formula });
+            self.hypotheses.push(Hypothesis { label: origin.to_string(), formula });
         }
     }
     /// Notes that something of this name should be assumed.
@@ -95,32 +95,32 @@ impl<'a> Assembly<'a> {
 
     // Formulas, each made once.
 
-    /// What a specification function says of a subject.
-    pub(super) fn spec(&mut self, number: usize, subject: Subject) -> Lowered<Term> {
-        if !self.specs.contains_key(&(number, subject)) {
-            let made = self.made(number, subject);
-            self.specs.insert((number, subject), made);
+    /// What a specification function says of a when.
+    pub(super) fn spec(&mut self, number: usize, when: When) -> Lowered<Term> {
+        if !self.specs.contains_key(&(number, when)) {
+            let made = self.made(number, when);
+            self.specs.insert((number, when), made);
         }
-        self.specs[&(number, subject)].0.clone()
+        self.specs[&(number, when)].0.clone()
     }
-    fn made(&mut self, number: usize, subject: Subject) -> (Lowered<Term>, Vec<Obligation>) {
+    fn made(&mut self, number: usize, when: When) -> (Lowered<Term>, Vec<Obligation>) {
         let spec = &self.algorithm.specs[number];
         let mut eval = Eval::new(&mut self.world);
         let hearing = |place: Place| Hearing { step: place.copy, place };
-        let arguments = match (spec.speaks, subject) {
-            (Speaks::State, Subject::At(place)) => {
+        let arguments = match (spec.speaks, when) {
+            (Speaks::State, When::At(place)) => {
                 eval.systems[0] = Some(place);
                 vec![Value::System(0)]
             }
-            (Speaks::Step, Subject::Step(old, new)) => {
+            (Speaks::Step, When::Step(old, new)) => {
                 eval.systems = [Some(old), Some(new)];
                 vec![Value::System(0), Value::System(1)]
             }
-            (Speaks::Heard, Subject::At(place)) => {
+            (Speaks::Heard, When::At(place)) => {
                 eval.heard[0] = Some(hearing(place));
                 vec![Value::Heard(0)]
             }
-            (Speaks::StateHeard, Subject::At(place)) => {
+            (Speaks::StateHeard, When::At(place)) => {
                 (eval.systems[0], eval.heard[0]) = (Some(place), Some(hearing(place)));
                 vec![Value::System(0), Value::Heard(0)]
             }
@@ -139,9 +139,9 @@ impl<'a> Assembly<'a> {
         (result.map(|formula| eliminate(&mut self.world.terms, formula)), obligations)
     }
     /// The obligations of a specification function.
-    pub(super) fn obligations(&mut self, number: usize, subject: Subject) -> Vec<Obligation> {
-        let _ = self.spec(number, subject);
-        self.specs[&(number, subject)].1.clone()
+    pub(super) fn obligations(&mut self, number: usize, when: When) -> Vec<Obligation> {
+        let _ = self.spec(number, when);
+        self.specs[&(number, when)].1.clone()
     }
     /// Round `k` of the phase from copy `step` of the state to the next.
     pub(super) fn relation(&mut self, k: usize, step: usize) -> Lowered<Relation> {
@@ -155,7 +155,7 @@ impl<'a> Assembly<'a> {
     // Hypotheses.
 
     /// The specification functions of a kind.
-    pub(super) fn of_kind(&self, wanted: impl Fn(&ir::Kind) -> bool) -> Vec<usize> {
+    pub(super) fn of_kind(&self, wanted: impl Fn(&ir::SpecKind) -> bool) -> Vec<usize> {
         let specs = self.algorithm.specs.iter().enumerate();
         specs.filter(|(_, s)| wanted(&s.kind)).map(|(k, _)| k).collect()
     }
@@ -163,9 +163,9 @@ impl<'a> Assembly<'a> {
     pub(super) fn invariants(&self, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| match kind {
-            ir::Kind::Invariant(Boundary::Phase) => k == 0,
-            ir::Kind::Invariant(Boundary::Always) => true,
-            ir::Kind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
+            ir::SpecKind::Invariant(Boundary::Phase) => k == 0,
+            ir::SpecKind::Invariant(Boundary::Always) => true,
+            ir::SpecKind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
             _ => false,
         })
     }
@@ -175,10 +175,10 @@ impl<'a> Assembly<'a> {
 
     /// Assumes what some functions say. One without a formula is left out: what is proved holds all the same, and what is refuted may not be
     /// false. That it has none is reported where it is a goal, or by [`Assembly::without_formula`].
-    pub(super) fn assume_specs(&mut self, draft: &mut Draft, what: &str, specs: &[usize], place: Place) {
+    pub(super) fn assume_specs(&mut self, draft: &mut Draft, origin: fn(&'a str) -> Origin<'a>, specs: &[usize], place: Place) {
         for spec in specs {
-            match self.spec(*spec, Subject::At(place)) {
-                Ok(formula) => draft.assume(format!("{what} {}", self.name(*spec)), formula),
+            match self.spec(*spec, When::At(place)) {
+                Ok(formula) => draft.assume(origin(self.name(*spec)), formula),
                 Err(_) => draft.misses(self.name(*spec)),
             }
         }
@@ -186,27 +186,27 @@ impl<'a> Assembly<'a> {
     /// A draft with what holds everywhere.
     pub(super) fn draft(&mut self, boundary: usize) -> Draft {
         let mut draft = Draft { boundary, ..Draft::default() };
-        let sizes = self.of_kind(|kind| *kind == ir::Kind::Resilience);
-        self.assume_specs(&mut draft, "resilience", &sizes, Place::HERE);
+        let sizes = self.of_kind(|kind| *kind == ir::SpecKind::Resilience);
+        self.assume_specs(&mut draft, Origin::Resilience, &sizes, Place::HERE);
         draft
     }
     /// A draft with the invariants before round `k` as well.
     pub(super) fn before(&mut self, k: usize) -> Draft {
         let mut draft = self.draft(k);
         let invariants = self.invariants(k);
-        self.assume_specs(&mut draft, "invariant", &invariants, Place::HERE);
+        self.assume_specs(&mut draft, Origin::Invariant, &invariants, Place::HERE);
         draft
     }
     /// Assumes round `k` from copy `step` of the state, and what its heard-of sets satisfy.
     pub(super) fn assume_round(&mut self, draft: &mut Draft, k: usize, step: usize, good: &[usize]) -> Lowered<()> {
         let place = after(step, false);
-        let safety = self.of_kind(|kind| *kind == ir::Kind::Safety);
-        self.assume_specs(draft, "safety", &safety, place);
-        self.assume_specs(draft, "liveness", good, place);
+        let safety = self.of_kind(|kind| *kind == ir::SpecKind::Safety);
+        self.assume_specs(draft, Origin::Safety, &safety, place);
+        self.assume_specs(draft, Origin::Liveness, good, place);
         let relation = self.relation(k, step)?;
         let name = &self.algorithm.rounds[k].name;
-        draft.assume(Origin::Round(name).to_string(), relation.round);
-        draft.assume(Origin::Frame(name).to_string(), relation.frame);
+        draft.assume(Origin::Round(name), relation.round);
+        draft.assume(Origin::Frame(name), relation.frame);
         Ok(())
     }
     /// Whoever halted hears nobody and is heard by nobody: a fact about the heard-of sets of a round.
@@ -236,7 +236,7 @@ impl<'a> Assembly<'a> {
     // Conditions.
 
     /// Adds the conditions for a goal, one for each of its conjuncts.
-    pub(super) fn prove(&mut self, name: &str, kind: Kind, draft: &Draft, goal: Lowered<Term>, function: &str) {
+    pub(super) fn prove(&mut self, name: &str, kind: ConditionKind, draft: &Draft, goal: Lowered<Term>, function: &str) {
         let goal = match goal {
             Ok(goal) => goal,
             Err(trouble) => return self.gap_at(name, function, &trouble),
@@ -297,15 +297,15 @@ impl<'a> Assembly<'a> {
     pub(super) fn initial(&mut self) {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume(Origin::InitialStates.to_string(), formula),
+            Ok(formula) => draft.assume(Origin::InitialStates, formula),
             Err(trouble) => return self.gap_at("initial", "init", &trouble),
         }
-        let initial = self.of_kind(|kind| *kind == ir::Kind::Initial);
-        self.assume_specs(&mut draft, "initial", &initial, Place::START);
+        let initial = self.of_kind(|kind| *kind == ir::SpecKind::Initial);
+        self.assume_specs(&mut draft, Origin::Initial, &initial, Place::START);
         for spec in self.invariants(0) {
-            let goal = self.spec(spec, Subject::At(Place::START));
+            let goal = self.spec(spec, When::At(Place::START));
             let name = self.name(spec);
-            self.prove(&format!("initial/{name}"), Kind::Initial, &draft, goal, name);
+            self.prove(&format!("initial/{name}"), ConditionKind::Initial, &draft, goal, name);
         }
     }
     pub(super) fn first_states(&mut self) -> Lowered<Term> {
@@ -335,39 +335,39 @@ impl<'a> Assembly<'a> {
             // Each lemma may use those above it, what is proved of the round may use all.
             for spec in self.lemmas(k) {
                 let name = self.name(spec);
-                let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::Step(Place::HERE, there)), Err);
-                self.prove(&format!("lemma/{}/{name}", round.name), Kind::Property, &draft, goal.clone(), name);
+                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
+                self.prove(&format!("lemma/{}/{name}", round.name), ConditionKind::Property, &draft, goal.clone(), name);
                 match goal {
-                    Ok(formula) => draft.assume(Origin::Lemma(name).to_string(), formula),
+                    Ok(formula) => draft.assume(Origin::Lemma(name), formula),
                     Err(_) => draft.misses(name),
                 }
             }
             for spec in self.invariants(next) {
                 let name = self.name(spec);
-                let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::At(there)), Err);
+                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(there)), Err);
                 let function = if trouble.is_some() { round.name.as_str() } else { name };
-                self.prove(&format!("inductive/{}/{name}", round.name), Kind::Inductive, &draft, goal, function);
+                self.prove(&format!("inductive/{}/{name}", round.name), ConditionKind::Inductive, &draft, goal, function);
             }
-            let steps = self.of_kind(|kind| *kind == ir::Kind::Property);
+            let steps = self.of_kind(|kind| *kind == ir::SpecKind::Property);
             for spec in steps.into_iter().filter(|s| self.algorithm.specs[*s].speaks == Speaks::Step) {
                 let name = self.name(spec);
-                let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::Step(Place::HERE, there)), Err);
-                self.prove(&format!("property/{}/{name}", round.name), Kind::Property, &draft, goal, name);
+                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
+                self.prove(&format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
             }
         }
     }
     /// The lemmas about round `k`.
     fn lemmas(&self, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
-        self.of_kind(|kind| matches!(kind, ir::Kind::Lemma { rounds } if rounds.is_empty() || rounds.contains(name)))
+        self.of_kind(|kind| matches!(kind, ir::SpecKind::Lemma { rounds } if rounds.is_empty() || rounds.contains(name)))
     }
     /// Assumes the lemmas about round `k`, executed as step `step`. They are proved from what is assumed of the round already.
     pub(super) fn assume_lemmas(&mut self, draft: &mut Draft, k: usize, step: usize) {
         let ends = k + 1 == self.algorithm.rounds.len();
         for spec in self.lemmas(k) {
             // One that cannot be said is reported where it is to be proved.
-            match self.spec(spec, Subject::Step(after(step, false), after(step + 1, ends))) {
-                Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)).to_string(), formula),
+            match self.spec(spec, When::Step(after(step, false), after(step + 1, ends))) {
+                Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)), formula),
                 Err(_) => draft.misses(self.name(spec)),
             }
         }
@@ -376,11 +376,11 @@ impl<'a> Assembly<'a> {
     pub(super) fn properties(&mut self) {
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             let draft = self.before(k);
-            let states = self.of_kind(|kind| *kind == ir::Kind::Property);
+            let states = self.of_kind(|kind| *kind == ir::SpecKind::Property);
             for spec in states.into_iter().filter(|s| self.algorithm.specs[*s].speaks != Speaks::Step) {
                 let name = self.name(spec);
-                let goal = self.spec(spec, Subject::At(Place::HERE));
-                self.prove(&format!("property/{}/{name}", round.name), Kind::Property, &draft, goal, name);
+                let goal = self.spec(spec, When::At(Place::HERE));
+                self.prove(&format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
             }
         }
     }
@@ -391,7 +391,7 @@ fn mentioned(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeS
     if !seen.insert(t) {
         return;
     }
-    if let Node::App(fun, _) = terms.node(t) {
+    if let TermNode::App(fun, _) = terms.node(t) {
         out.insert(*fun);
     }
     terms.children(t).into_iter().for_each(|c| mentioned(terms, c, seen, out));

@@ -9,16 +9,16 @@
 //! predicate must hold; in any state, reachable or not. Where no round of an algorithm ever blocks, its predicates are assumptions on
 //! the network, and listed as such.
 
-use super::conditions::{Assembly, Draft, Subject, after};
+use super::conditions::{Assembly, Draft, When, after};
 use super::eval::{Eval, Moment, Obligation};
 use super::rounds::nobody_blocks;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
-use crate::condition::Kind;
+use crate::condition::ConditionKind;
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::planted::{Bug, planted};
 use crate::term::Sort;
-use heardof_core::ir::{Boundary, Function, Kind as Mark, Node, Pos, Speaks};
+use heardof_core::ir::{Boundary, ExprNode, Function, Pos, Speaks, SpecKind};
 
 impl<'a> Assembly<'a> {
     /// No operation is undefined.
@@ -40,8 +40,8 @@ impl<'a> Assembly<'a> {
                     vec![]
                 }
             };
-            let safety = self.of_kind(|kind| *kind == Mark::Safety);
-            self.assume_specs(&mut hearing, "safety", &safety, Place::HERE);
+            let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
+            self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
             for (function, obligation) in obligations {
                 let draft = if function == "send" { &sending } else { &hearing };
                 self.owe(&format!("{}/{function}", round.name), function, draft, &obligation);
@@ -64,33 +64,33 @@ impl<'a> Assembly<'a> {
         let name = self.name(spec);
         match &self.algorithm.specs[spec].kind {
             // Where it is used it is a part of what uses it.
-            Mark::Helper => {}
-            Mark::Resilience => self.owe_all(spec, name, Subject::At(Place::HERE), &mut |all| {
-                if planted(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
+            SpecKind::Helper => {}
+            SpecKind::Resilience => self.owe_all(spec, name, When::At(Place::HERE), &mut |all| {
+                if injected(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
             }),
-            Mark::Initial => self.owe_all(spec, name, Subject::At(Place::START), &mut |all| all.starting()),
+            SpecKind::Initial => self.owe_all(spec, name, When::At(Place::START), &mut |all| all.starting()),
             kind => {
                 let rounds = &self.algorithm.rounds;
                 for (k, round) in rounds.iter().enumerate().filter(|(k, round)| is_asked(kind, *k, &round.name)) {
                     let of = if rounds.len() == 1 { name.to_string() } else { format!("{}/{name}", round.name) };
-                    let subject = self.subject(spec, k);
-                    self.owe_all(spec, &of, subject, &mut |all| match subject {
-                        Subject::At(_) => all.before(k),
-                        Subject::Step(_, there) => all.through(k, there),
+                    let when = self.when(spec, k);
+                    self.owe_all(spec, &of, when, &mut |all| match when {
+                        When::At(_) => all.before(k),
+                        When::Step(_, there) => all.through(k, there),
                     });
                 }
             }
         }
     }
     /// What a function is asked about at round `k`.
-    fn subject(&self, spec: usize, k: usize) -> Subject {
+    fn when(&self, spec: usize, k: usize) -> When {
         match self.algorithm.specs[spec].speaks {
-            Speaks::Step => Subject::Step(Place::HERE, after(1, k + 1 == self.algorithm.rounds.len())),
-            _ => Subject::At(Place::HERE),
+            Speaks::Step => When::Step(Place::HERE, after(1, k + 1 == self.algorithm.rounds.len())),
+            _ => When::At(Place::HERE),
         }
     }
-    fn owe_all(&mut self, spec: usize, of: &str, subject: Subject, draft: &mut dyn FnMut(&mut Self) -> Draft) {
-        let obligations = self.obligations(spec, subject);
+    fn owe_all(&mut self, spec: usize, of: &str, when: When, draft: &mut dyn FnMut(&mut Self) -> Draft) {
+        let obligations = self.obligations(spec, when);
         if !obligations.is_empty() {
             let (draft, name) = (draft(self), self.name(spec));
             obligations.iter().for_each(|o| self.owe(of, name, &draft, o));
@@ -100,7 +100,7 @@ impl<'a> Assembly<'a> {
     fn starting(&mut self) -> Draft {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume(Origin::InitialStates.to_string(), formula),
+            Ok(formula) => draft.assume(Origin::InitialStates, formula),
             Err(_) => draft.misses("init"),
         }
         draft
@@ -112,7 +112,7 @@ impl<'a> Assembly<'a> {
             draft.misses(&self.algorithm.rounds[k].name);
         }
         let next = self.invariants((k + 1) % self.algorithm.rounds.len());
-        self.assume_specs(&mut draft, "invariant", &next, there);
+        self.assume_specs(&mut draft, Origin::Invariant, &next, there);
         draft
     }
 
@@ -129,7 +129,7 @@ impl<'a> Assembly<'a> {
     }
     /// Every phase has a coordinator. That a text which rotates is not followed elsewhere does not make it defined.
     pub(super) fn coordinated(&mut self) {
-        let Some(function) = self.algorithm.coordinator.as_ref().filter(|_| !planted(Bug::CoordinatorFree)) else { return };
+        let Some(function) = self.algorithm.coordinator.as_ref().filter(|_| !injected(Bug::CoordinatorFree)) else { return };
         let draft = self.draft(0);
         let phase = self.world.phase(Place::HERE);
         let before = (self.world.terms.clone(), self.world.rotations.clone());
@@ -143,15 +143,15 @@ impl<'a> Assembly<'a> {
     fn owe(&mut self, of: &str, function: &str, draft: &Draft, obligation: &Obligation) {
         let at: Pos = obligation.at;
         let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
-        self.prove(&name, Kind::Defined, draft, Ok(obligation.formula), function);
+        self.prove(&name, ConditionKind::Defined, draft, Ok(obligation.formula), function);
     }
 
     /// `ready` enforces the safety predicates, or they are assumed.
     pub(super) fn enforced(&mut self) {
-        let blocks = |e: &heardof_core::ir::Expr| matches!(&e.node, Node::Variant(name, _) if name == "Progress::Block");
+        let blocks = |e: &heardof_core::ir::Expr| matches!(&e.node, ExprNode::Variant(name, _) if name == "Progress::Block");
         let ready = self.algorithm.rounds.iter().filter_map(|r| r.ready.as_ref());
         let some_block = ready.into_iter().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&blocks)));
-        for spec in self.of_kind(|kind| *kind == Mark::Safety) {
+        for spec in self.of_kind(|kind| *kind == SpecKind::Safety) {
             let name = self.name(spec);
             if !some_block {
                 self.assumed.push(name.to_string());
@@ -161,12 +161,12 @@ impl<'a> Assembly<'a> {
                 let mut draft = self.draft(k);
                 let goal = match nobody_blocks(&mut self.world, round) {
                     Ok((formula, _)) => {
-                        draft.assume(Origin::Unblocked(&round.name).to_string(), formula);
-                        self.spec(spec, Subject::At(Place::HERE))
+                        draft.assume(Origin::Unblocked(&round.name), formula);
+                        self.spec(spec, When::At(Place::HERE))
                     }
                     Err(trouble) => Err(trouble),
                 };
-                self.prove(&format!("enforced/{name}/{}", round.name), Kind::Enforced, &draft, goal, name);
+                self.prove(&format!("enforced/{name}/{}", round.name), ConditionKind::Enforced, &draft, goal, name);
             }
         }
     }
@@ -174,8 +174,8 @@ impl<'a> Assembly<'a> {
     /// Functions of the specification that no condition uses because they have no formula, with the reason.
     pub(super) fn without_formula(&mut self) {
         for spec in 0..self.algorithm.specs.len() {
-            let subject = self.subject(spec, self.algorithm.rounds.len() - 1);
-            if let Err(trouble) = self.spec(spec, subject) {
+            let when = self.when(spec, self.algorithm.rounds.len() - 1);
+            if let Err(trouble) = self.spec(spec, when) {
                 let name = self.name(spec);
                 self.gap_at(name, name, &trouble);
             }
@@ -184,12 +184,12 @@ impl<'a> Assembly<'a> {
 }
 
 /// Whether a function of the specification is asked about the state before round `k`, or about the round.
-pub fn is_asked(kind: &Mark, k: usize, round: &String) -> bool {
+pub fn is_asked(kind: &SpecKind, k: usize, round: &String) -> bool {
     match kind {
-        Mark::Invariant(Boundary::Phase) => k == 0,
-        Mark::Progress { before, .. } if before.is_empty() => k == 0,
-        Mark::Invariant(Boundary::Before(rounds)) | Mark::Progress { before: rounds, .. } => rounds.contains(round),
-        Mark::Lemma { rounds } | Mark::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(round),
+        SpecKind::Invariant(Boundary::Phase) => k == 0,
+        SpecKind::Progress { before, .. } if before.is_empty() => k == 0,
+        SpecKind::Invariant(Boundary::Before(rounds)) | SpecKind::Progress { before: rounds, .. } => rounds.contains(round),
+        SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(round),
         _ => true,
     }
 }

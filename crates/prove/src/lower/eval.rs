@@ -11,8 +11,8 @@
 use super::simplify::under;
 use super::value::{Fit, Value, merge};
 use super::world::{Lowered, Place, Trouble, World};
-use crate::term::{Node as TermNode, Term, Terms, Var};
-use heardof_core::ir::{Arm, Expr, Function, Lambda, Node, Op, Pat, Pos};
+use crate::term::{Term, TermNode, Terms, Var};
+use heardof_core::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 
 /// Who evaluates, and when: what `ctx` stands for.
 #[derive(Clone, Copy, Debug)]
@@ -185,50 +185,50 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
     fn eval_node(&mut self, e: &'a Expr) -> Lowered<Value> {
         Ok(match &e.node {
-            Node::Nat(k) => Value::Scalar(self.written(e.at, *k)?),
-            Node::Bool(b) => Value::Scalar(self.terms().bool(*b)),
-            Node::Unit => Value::Unit,
-            Node::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
+            ExprNode::Nat(k) => Value::Scalar(self.written(e.at, *k)?),
+            ExprNode::Bool(b) => Value::Scalar(self.terms().bool(*b)),
+            ExprNode::Unit => Value::Unit,
+            ExprNode::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
                 Some((_, value)) => value.clone(),
                 None => return trouble(e.at, format!("`{name}` is not bound")),
             },
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 let of = self.eval(of)?;
                 self.field(e.at, of, name)?
             }
-            Node::Index(of, i) => {
+            ExprNode::Index(of, i) => {
                 let (of, i) = (self.eval(of)?, self.scalar(i)?);
                 let Value::System(k) = of else { return trouble(e.at, "only a system is indexed") };
                 self.state_of(e.at, k, i)?
             }
-            Node::Call(name, arguments) => self.free_call(e.at, name, arguments)?,
-            Node::Method(name, receiver, arguments) => self.method(e.at, name, receiver, arguments)?,
-            Node::Op(Op::And, ..) | Node::LetCond(..) => {
+            ExprNode::Call(name, arguments) => self.free_call(e.at, name, arguments)?,
+            ExprNode::Method(name, receiver, arguments) => self.method(e.at, name, receiver, arguments)?,
+            ExprNode::Op(Op::And, ..) | ExprNode::LetCond(..) => {
                 let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
                 let c = self.condition(e)?;
                 self.release(mark);
                 self.vars.truncate(scope);
                 Value::Scalar(c)
             }
-            Node::Op(Op::Or, a, b) => self.disjunction(a, b)?,
-            Node::Op(op, a, b) => {
+            ExprNode::Op(Op::Or, a, b) => self.disjunction(a, b)?,
+            ExprNode::Op(op, a, b) => {
                 let (a, b) = (self.eval(a)?, self.eval(b)?);
                 self.operate(e.at, *op, a, b)?
             }
-            Node::Not(inner) => {
+            ExprNode::Not(inner) => {
                 let t = self.formula(inner)?;
                 Value::Scalar(self.terms().not(t))
             }
-            Node::Lambda(_) => return trouble(e.at, "a closure stands where a value should"),
-            Node::Struct(name, fields, base) => self.structure(e.at, name, fields, base.as_deref())?,
-            Node::Variant(name, fields) => self.variant(e.at, name, fields)?,
-            Node::Tuple(items) => Value::Tuple(items.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?),
-            Node::If(c, a, b) => self.choice(e.at, c, a, b)?,
-            Node::Match(of, arms) => {
+            ExprNode::Lambda(_) => return trouble(e.at, "a closure stands where a value should"),
+            ExprNode::Struct(name, fields, base) => self.structure(e.at, name, fields, base.as_deref())?,
+            ExprNode::Variant(name, fields) => self.variant(e.at, name, fields)?,
+            ExprNode::Tuple(items) => Value::Tuple(items.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?),
+            ExprNode::If(c, a, b) => self.choice(e.at, c, a, b)?,
+            ExprNode::Match(of, arms) => {
                 let of = self.eval(of)?;
                 self.arms(e.at, of, arms)?
             }
-            Node::Block(items) => {
+            ExprNode::Block(items) => {
                 let scope = self.vars.len();
                 let mut last = Value::Unit;
                 for item in items {
@@ -237,13 +237,13 @@ impl<'w, 'a> Eval<'w, 'a> {
                 self.vars.truncate(scope);
                 last
             }
-            Node::Let(pattern, of) => {
+            ExprNode::Let(pattern, of) => {
                 let value = self.eval(of)?;
                 let fits = self.bind(e.at, pattern, value)?;
                 self.demand("match", e.at, fits);
                 Value::Unit
             }
-            Node::Set(place, of) => {
+            ExprNode::Set(place, of) => {
                 let value = self.eval(of)?;
                 self.assign(place, value)?;
                 Value::Unit
@@ -264,12 +264,12 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// A condition, with what it assumes and binds left in place for what it guards.
     fn condition(&mut self, e: &'a Expr) -> Lowered<Term> {
         match &e.node {
-            Node::Op(Op::And, a, b) => {
+            ExprNode::Op(Op::And, a, b) => {
                 let a = self.condition(a)?;
                 let b = self.condition(b)?;
                 Ok(self.terms().and([a, b]))
             }
-            Node::LetCond(pattern, of) => {
+            ExprNode::LetCond(pattern, of) => {
                 let value = self.eval(of)?;
                 let c = self.bind(e.at, pattern, value)?;
                 let c = self.here(c);
@@ -356,22 +356,22 @@ impl<'w, 'a> Eval<'w, 'a> {
 
     pub(super) fn assign(&mut self, place: &'a Expr, value: Value) -> Lowered<()> {
         match &place.node {
-            Node::Var(name) => match self.vars.iter_mut().rev().find(|(n, _)| n == name) {
-                Some((_, slot)) => {
-                    *slot = value;
+            ExprNode::Var(name) => match self.vars.iter_mut().rev().find(|(n, _)| n == name) {
+                Some((_, target)) => {
+                    *target = value;
                     Ok(())
                 }
                 None => trouble(place.at, format!("`{name}` is not bound")),
             },
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 let mut whole = self.eval(of)?;
-                let slot = match &mut whole {
+                let target = match &mut whole {
                     Value::Struct(_, fields) => fields.iter_mut().find(|(n, _)| n == name).map(|(_, v)| v),
                     Value::Tuple(items) => name.parse::<usize>().ok().and_then(|k| items.get_mut(k)),
                     _ => None,
                 };
-                match slot {
-                    Some(slot) => *slot = value,
+                match target {
+                    Some(target) => *target = value,
                     None => return trouble(place.at, format!("no field `{name}`")),
                 }
                 self.assign(of, whole)

@@ -17,6 +17,7 @@ use super::eval::{Eval, trouble};
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Mailbox, Value};
 use super::world::{Fact, Lowered, Place, World};
+use crate::origin::Origin;
 use crate::term::{Role, Sort, Term};
 use heardof_core::ir::{Pos, Round};
 
@@ -48,7 +49,7 @@ impl World<'_> {
                 let them = terms.comprehension(q, is);
                 let number = terms.card(them);
                 let formula = terms.le(number, at_most);
-                self.facts.push(Fact { about, label: "faults".into(), formula });
+                self.facts.push(Fact { about, label: Origin::Faults.to_string(), formula });
                 self.corruption.faulty = Some(about);
                 about
             }
@@ -76,7 +77,7 @@ impl World<'_> {
                 let number = terms.card(them);
                 let few = terms.le(number, at_most);
                 let formula = terms.forall(&[i], few);
-                self.facts.push(Fact { about, label: "faults".into(), formula });
+                self.facts.push(Fact { about, label: Origin::Faults.to_string(), formula });
                 self.corruption.altered.insert(step, about);
                 about
             }

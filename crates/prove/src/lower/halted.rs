@@ -7,16 +7,16 @@
 //!
 //! Worked example: everybody hears everybody, decides and halts. If one process decides a round before the other, the other never hears two.
 
-use super::conditions::{Assembly, Subject};
+use super::conditions::{Assembly, When};
 use super::eval::Eval;
 use super::simplify::mentions;
 use super::value::Value;
 use super::world::{Lowered, Place};
-use crate::condition::Kind;
-use crate::planted::{Bug, planted};
+use crate::condition::ConditionKind;
+use crate::injected_bug::{Bug, injected};
 use crate::term::linear::linear;
-use crate::term::{Fun, Node, Sort, Term, Terms};
-use heardof_core::ir::Kind as Mark;
+use crate::term::{Fun, Sort, Term, TermNode, Terms};
+use heardof_core::ir::SpecKind;
 
 /// When a predicate has its best chance.
 enum Best {
@@ -31,14 +31,14 @@ enum Best {
 impl Assembly<'_> {
     /// The conditions `liveness/halted/ROUND/PREDICATE`.
     pub(super) fn halted(&mut self) {
-        let terminations = self.of_kind(|kind| *kind == Mark::Termination);
-        if self.algorithm.halted.is_none() || terminations.is_empty() || planted(Bug::HaltedHeard) {
+        let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        if self.algorithm.halted.is_none() || terminations.is_empty() || injected(Bug::HaltedHeard) {
             return;
         }
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             let predicates = self.of_kind(|kind| match kind {
-                Mark::Safety => true,
-                Mark::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(&round.name),
+                SpecKind::Safety => true,
+                SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.contains(&round.name),
                 _ => false,
             });
             let waiting = match self.left_waiting(&terminations) {
@@ -60,14 +60,14 @@ impl Assembly<'_> {
                     Err(trouble) => Err(trouble),
                 };
                 let goal = enough.map(|enough| self.world.terms.implies(waiting, enough));
-                self.prove(&format!("liveness/halted/{}/{name}", round.name), Kind::Liveness, &draft, goal, name);
+                self.prove(&format!("liveness/halted/{}/{name}", round.name), ConditionKind::Liveness, &draft, goal, name);
             }
         }
     }
 
     /// When a predicate has its best chance.
     fn best(&mut self, spec: usize) -> Lowered<Best> {
-        let goal = self.spec(spec, Subject::At(Place::HERE))?;
+        let goal = self.spec(spec, When::At(Place::HERE))?;
         let chance = self.world.chance(0)?;
         let heard = Heard { sets: chance.heard, least: self.world.least.values().map(|(fun, _)| *fun).collect() };
         let terms = &self.world.terms;
@@ -83,7 +83,7 @@ impl Assembly<'_> {
     fn left_waiting(&mut self, terminations: &[usize]) -> Lowered<Term> {
         let mut open = vec![];
         for spec in terminations {
-            let formula = self.spec(*spec, Subject::At(Place::HERE))?;
+            let formula = self.spec(*spec, When::At(Place::HERE))?;
             open.push(self.world.terms.not(formula));
         }
         let (vp, vq) = (self.world.terms.variable("p", Sort::Process), self.world.terms.variable("q", Sort::Process));
@@ -127,7 +127,7 @@ impl Assembly<'_> {
 
 /// Whether `t` is an application of `fun`.
 fn applies(terms: &Terms, t: Term, fun: Fun) -> bool {
-    matches!(terms.node(t), Node::App(f, _) if *f == fun)
+    matches!(terms.node(t), TermNode::App(f, _) if *f == fun)
 }
 
 /// The symbols that speak of who is heard.
@@ -155,26 +155,27 @@ fn hearing_helps(terms: &Terms, formula: Term, heard: &Heard, truer: bool) -> bo
     }
     let helps = |t: Term, truer: bool| hearing_helps(terms, t, heard, truer);
     match terms.node(formula) {
-        Node::Not(inner) => helps(*inner, !truer),
-        Node::And(list) | Node::Or(list) => list.iter().all(|t| helps(*t, truer)),
-        Node::Forall(_, body) | Node::Exists(_, body) => helps(*body, truer),
-        Node::Ite(condition, a, b) => !speaks(*condition) && helps(*a, truer) && helps(*b, truer),
-        Node::Member(element, set) => !speaks(*element) && grows(terms, *set, heard, truer),
-        Node::Eq(a, b) if truer => {
+        TermNode::Not(inner) => helps(*inner, !truer),
+        TermNode::And(list) | TermNode::Or(list) => list.iter().all(|t| helps(*t, truer)),
+        TermNode::Forall(_, body) | TermNode::Exists(_, body) => helps(*body, truer),
+        TermNode::Ite(condition, a, b) => !speaks(*condition) && helps(*a, truer) && helps(*b, truer),
+        TermNode::Member(element, set) => !speaks(*element) && grows(terms, *set, heard, truer),
+        TermNode::Eq(a, b) if truer => {
             let (set, number) = (|t: Term| applies(terms, t, heard.sets), |t: Term| terms.find("n").is_some_and(|n| applies(terms, t, n)));
-            let all =
-                |size: Term| heard.is_least(terms, size) || matches!(terms.node(size), Node::Card(of) if grows(terms, *of, heard, true));
+            let all = |size: Term| {
+                heard.is_least(terms, size) || matches!(terms.node(size), TermNode::Card(of) if grows(terms, *of, heard, true))
+            };
             let whole = |size: Term, n: Term| number(n) && all(size);
             // Where all hear as many as possible they hear the same; and no set is larger than n.
-            let same = |a: Term, b: Term| set(a) && (set(b) || matches!(terms.node(b), Node::Var(_)));
+            let same = |a: Term, b: Term| set(a) && (set(b) || matches!(terms.node(b), TermNode::Var(_)));
             whole(*a, *b) || whole(*b, *a) || same(*a, *b) || same(*b, *a)
         }
         // `a < b` is `0 < b - a`.
-        Node::Lt(a, b) | Node::Le(a, b) => {
+        TermNode::Lt(a, b) | TermNode::Le(a, b) => {
             let side = |t: Term, truer: bool| {
                 linear(terms, t).0.into_iter().all(|(summand, factor)| match terms.node(summand) {
                     _ if !speaks(summand) => true,
-                    Node::Card(set) => grows(terms, *set, heard, truer == (factor > 0)),
+                    TermNode::Card(set) => grows(terms, *set, heard, truer == (factor > 0)),
                     _ if heard.is_least(terms, summand) => truer == (factor > 0),
                     _ => false,
                 })
@@ -188,8 +189,8 @@ fn hearing_helps(terms: &Terms, formula: Term, heard: &Heard, truer: bool) -> bo
 /// Whether a set only grows with the heard-of sets; or, where `larger` is not wanted, only shrinks.
 fn grows(terms: &Terms, set: Term, heard: &Heard, larger: bool) -> bool {
     match terms.node(set) {
-        Node::App(fun, arguments) if *fun == heard.sets => larger && !arguments.iter().any(|t| heard.is_in(terms, *t)),
-        Node::Comprehension(_, body) => hearing_helps(terms, *body, heard, larger),
+        TermNode::App(fun, arguments) if *fun == heard.sets => larger && !arguments.iter().any(|t| heard.is_in(terms, *t)),
+        TermNode::Comprehension(_, body) => hearing_helps(terms, *body, heard, larger),
         _ => !heard.is_in(terms, set),
     }
 }

@@ -19,7 +19,7 @@ use super::world::{Fact, Lowered, World};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term};
 use heardof_core::Sort as Data;
-use heardof_core::ir::{Algorithm, Expr, Node};
+use heardof_core::ir::{Algorithm, Expr, ExprNode};
 
 /// The algorithm over an arbitrary semilattice, if it has a parameter that is one.
 pub(super) fn abstracted(algorithm: &Algorithm) -> Option<Algorithm> {
@@ -43,7 +43,7 @@ pub(super) fn abstracted(algorithm: &Algorithm) -> Option<Algorithm> {
     for function in functions.chain(rounds).chain(specs) {
         if let Ok(body) = &mut function.body {
             body.walk_mut(&mut |e| {
-                if let Node::Lambda(l) = &mut e.node {
+                if let ExprNode::Lambda(l) = &mut e.node {
                     l.sorts.iter_mut().for_each(|sort| *sort = plain(sort));
                 }
             });

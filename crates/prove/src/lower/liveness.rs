@@ -10,26 +10,27 @@
 //! Worked example: two-phase commit has a waypoint before Outcome, so stage 1 is Prepare and Votes in one condition
 //! (`liveness/1/Votes/manager_decided`) and Outcome in another (`liveness/1/Outcome/all_decided`).
 
-use super::conditions::{Assembly, Draft, Subject, after};
+use super::conditions::{Assembly, Draft, When, after};
 use super::world::{Lowered, Place};
-use crate::condition::{Condition, Kind};
-use heardof_core::ir::Kind as Mark;
+use crate::condition::{Condition, ConditionKind};
+use crate::origin::Origin;
+use heardof_core::ir::SpecKind;
 
 impl Assembly<'_> {
     /// The progress predicates of a stage at the end of a phase.
     fn at_end(&self, stage: usize) -> Vec<usize> {
-        self.of_kind(|kind| matches!(kind, Mark::Progress { stage: s, before } if *s == stage && before.is_empty()))
+        self.of_kind(|kind| matches!(kind, SpecKind::Progress { stage: s, before } if *s == stage && before.is_empty()))
     }
     /// Its waypoints before round `k`.
     fn waypoints(&self, stage: usize, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
-        self.of_kind(|kind| matches!(kind, Mark::Progress { stage: s, before } if *s == stage && before.contains(name)))
+        self.of_kind(|kind| matches!(kind, SpecKind::Progress { stage: s, before } if *s == stage && before.contains(name)))
     }
     /// The predicates of a good phase of a stage that speak of round `k`.
     fn good(&self, stage: usize, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| match kind {
-            Mark::Liveness { rounds, stage: s } => (rounds.is_empty() || rounds.contains(name)) && s.is_none_or(|s| s == stage),
+            SpecKind::Liveness { rounds, stage: s } => (rounds.is_empty() || rounds.contains(name)) && s.is_none_or(|s| s == stage),
             _ => false,
         })
     }
@@ -37,7 +38,7 @@ impl Assembly<'_> {
     /// All conditions of the ladder.
     pub(super) fn liveness(&mut self) {
         let stages = self.algorithm.specs.iter().filter_map(|s| match s.kind {
-            Mark::Progress { stage, .. } => Some(stage),
+            SpecKind::Progress { stage, .. } => Some(stage),
             _ => None,
         });
         let last = stages.max().unwrap_or(0);
@@ -45,16 +46,16 @@ impl Assembly<'_> {
             self.climb(stage);
             self.stays(stage);
         }
-        for spec in self.of_kind(|kind| *kind == Mark::Termination) {
+        for spec in self.of_kind(|kind| *kind == SpecKind::Termination) {
             let name = self.name(spec);
             if last == 0 {
                 self.gap(&format!("liveness/termination/{name}"), "there is no stage of progress that could imply it");
                 continue;
             }
             let mut draft = self.before(0);
-            self.assume_specs(&mut draft, "progress", &self.at_end(last), Place::HERE);
-            let goal = self.spec(spec, Subject::At(Place::HERE));
-            self.prove(&format!("liveness/termination/{name}"), Kind::Liveness, &draft, goal, name);
+            self.assume_specs(&mut draft, Origin::Progress, &self.at_end(last), Place::HERE);
+            let goal = self.spec(spec, When::At(Place::HERE));
+            self.prove(&format!("liveness/termination/{name}"), ConditionKind::Liveness, &draft, goal, name);
         }
     }
 
@@ -66,7 +67,7 @@ impl Assembly<'_> {
             self.assume_lemmas(draft, k, k - from);
             if k < to {
                 let invariants = self.invariants(k + 1);
-                self.assume_specs(draft, "invariant", &invariants, after(k + 1 - from, false));
+                self.assume_specs(draft, Origin::Invariant, &invariants, after(k + 1 - from, false));
             }
         }
         Ok(())
@@ -83,13 +84,13 @@ impl Assembly<'_> {
                 continue;
             }
             let mut draft = self.before(from);
-            self.assume_specs(&mut draft, "progress", &reached, Place::HERE);
+            self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
             let trouble = self.assume_rounds(&mut draft, from, k, Some(stage)).err();
             for spec in &goals {
                 let name = self.name(*spec);
                 let there = after(k + 1 - from, ends);
-                let goal = trouble.clone().map_or_else(|| self.spec(*spec, Subject::At(there)), Err);
-                self.prove(&format!("liveness/{stage}/{}/{name}", round.name), Kind::Liveness, &draft, goal, name);
+                let goal = trouble.clone().map_or_else(|| self.spec(*spec, When::At(there)), Err);
+                self.prove(&format!("liveness/{stage}/{}/{name}", round.name), ConditionKind::Liveness, &draft, goal, name);
             }
             (from, reached) = (k + 1, goals);
         }
@@ -100,7 +101,7 @@ impl Assembly<'_> {
         let rounds = self.algorithm.rounds.len();
         let reached = self.at_end(stage);
         let mut draft = self.before(0);
-        self.assume_specs(&mut draft, "progress", &reached, Place::HERE);
+        self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
         let trouble = self.assume_rounds(&mut draft, 0, rounds - 1, None).err();
         let through = match trouble {
             None => (0..rounds - 1).flat_map(|k| self.stays_for_a_round(stage, k, &reached, &reached)).collect(),
@@ -108,9 +109,9 @@ impl Assembly<'_> {
         };
         for &spec in &reached {
             let name = self.name(spec);
-            let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::At(after(rounds, true))), Err);
+            let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(rounds, true))), Err);
             let made = self.conditions.len();
-            self.prove(&format!("liveness/{stage}/stays/{name}"), Kind::Liveness, &draft, goal, name);
+            self.prove(&format!("liveness/{stage}/stays/{name}"), ConditionKind::Liveness, &draft, goal, name);
             if trouble.is_none() && rounds > 1 {
                 let last = self.stays_for_a_round(stage, rounds - 1, &reached, &[spec]);
                 let parts = &mut self.conditions[made..];
@@ -126,14 +127,14 @@ impl Assembly<'_> {
     fn stays_for_a_round(&mut self, stage: usize, k: usize, reached: &[usize], goals: &[usize]) -> Vec<Condition> {
         let (round, ends) = (&self.algorithm.rounds[k].name, k + 1 == self.algorithm.rounds.len());
         let mut draft = self.before(k);
-        self.assume_specs(&mut draft, "progress", reached, Place::HERE);
+        self.assume_specs(&mut draft, Origin::Progress, reached, Place::HERE);
         let trouble = self.assume_round(&mut draft, k, 0, &[]).err();
         self.assume_lemmas(&mut draft, k, 0);
         let made = self.conditions.len();
         for &spec in goals {
             let name = self.name(spec);
-            let goal = trouble.clone().map_or_else(|| self.spec(spec, Subject::At(after(1, ends))), Err);
-            self.prove(&format!("liveness/{stage}/stays/{name}/{round}"), Kind::Liveness, &draft, goal, name);
+            let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(1, ends))), Err);
+            self.prove(&format!("liveness/{stage}/stays/{name}/{round}"), ConditionKind::Liveness, &draft, goal, name);
         }
         self.conditions.split_off(made)
     }

@@ -6,7 +6,7 @@ use super::symbols::LATTICE;
 use super::value::{Value, at_most, equal, is_empty, merge};
 use super::world::{Lowered, Place};
 use crate::term::{Role, Sort, Term};
-use heardof_core::ir::{Expr, Function, Node, Pos};
+use heardof_core::ir::{Expr, ExprNode, Function, Pos};
 
 impl<'a> Eval<'_, 'a> {
     pub(super) fn method(&mut self, at: Pos, name: &str, receiver: &'a Expr, arguments: &'a [Expr]) -> Lowered<Value> {
@@ -334,7 +334,7 @@ impl<'a> Eval<'_, 'a> {
         let algorithm = self.world.algorithm;
         let Some(function) = &algorithm.coordinator else { return trouble(Pos::default(), "the rotation has no logic") };
         let rotates =
-            |e: &Expr| matches!(&e.node, Node::Method(name, ..) if matches!(name.as_str(), "rotate" | "rotate_from" | "successor"));
+            |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if matches!(name.as_str(), "rotate" | "rotate_from" | "successor"));
         if function.body.as_ref().is_ok_and(|body| body.any(&rotates)) {
             return trouble(Pos::default(), "rotations are not followed");
         }

@@ -6,7 +6,7 @@
 use super::simplify::non_empty;
 use super::value::{Fit, Value};
 use super::world::World;
-use crate::term::{Node, Sort, Term, Terms, Var};
+use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 
 /// A place in the state of process `process` that holds a value where `some` holds.
@@ -39,7 +39,7 @@ pub(super) fn holders(
             let (there, value) = value.parts(terms).ok_or("not an option")?;
             let some = terms.and([some, there]);
             if let Some(value) = value
-                && *terms.node(some) != Node::Bool(false)
+                && *terms.node(some) != TermNode::Bool(false)
             {
                 holders(terms, &value, inner, wanted, (process, some), out)?;
             }
@@ -93,7 +93,7 @@ pub(super) fn pinned(World { terms, naturals, .. }: &mut World<'_>, formula: Ter
     // What is under a quantifier is as good.
     let mut k = 0;
     while k < parts.len() {
-        if let Node::Exists(_, body) = *terms.node(parts[k]) {
+        if let TermNode::Exists(_, body) = *terms.node(parts[k]) {
             parts.extend(terms.conjuncts(body));
         }
         k += 1;
@@ -101,7 +101,7 @@ pub(super) fn pinned(World { terms, naturals, .. }: &mut World<'_>, formula: Ter
     parts.iter().any(|part| holds_it(terms, *part, &parts, v, holders))
         || parts.iter().any(|part| match terms.node(*part).clone() {
             // There is a process, and every process holds v.
-            Node::Forall(_, body) => {
+            TermNode::Forall(_, body) => {
                 let inner = terms.conjuncts(body);
                 inner.iter().any(|t| holds_it(terms, *t, &inner, v, holders))
             }
@@ -116,8 +116,8 @@ pub(super) fn pinned(World { terms, naturals, .. }: &mut World<'_>, formula: Ter
 /// Whether `part` says that v is what some process holds; `given` says that there is such a value.
 fn holds_it(terms: &mut Terms, part: Term, given: &[Term], v: Term, holders: &[Holder]) -> bool {
     let (held, wanted) = match *terms.node(part) {
-        Node::Eq(a, b) if b == v => (a, b),
-        Node::Eq(a, b) if a == v => (b, a),
+        TermNode::Eq(a, b) if b == v => (a, b),
+        TermNode::Eq(a, b) if a == v => (b, a),
         _ => return false,
     };
     debug_assert_eq!(wanted, v);
@@ -132,27 +132,27 @@ fn holds_it(terms: &mut Terms, part: Term, given: &[Term], v: Term, holders: &[H
 fn process_of(terms: &Terms, holder: &Holder, held: Term) -> Option<Term> {
     let Held::One(value) = holder.held else { return None };
     match (terms.node(value), terms.node(held)) {
-        (Node::App(f, _), Node::App(g, arguments)) if f == g && arguments.len() == 1 => Some(arguments[0]),
+        (TermNode::App(f, _), TermNode::App(g, arguments)) if f == g && arguments.len() == 1 => Some(arguments[0]),
         _ => None,
     }
 }
 
 /// Whether every member of a set holds v, by the set's definition or by what is said of all processes.
 fn members_hold_it(terms: &mut Terms, set: Term, parts: &[Term], v: Term, holders: &[Holder]) -> bool {
-    let Node::Comprehension(member, body) = *terms.node(set) else { return false };
+    let TermNode::Comprehension(member, body) = *terms.node(set) else { return false };
     let inside = terms.conjuncts(body);
     if inside.iter().any(|t| holds_it(terms, *t, &inside, v, holders)) {
         return true;
     }
     let j = terms.var(member);
     for part in parts {
-        let Node::Forall(variables, body) = terms.node(*part).clone() else { continue };
+        let TermNode::Forall(variables, body) = terms.node(*part).clone() else { continue };
         let [i] = *variables else { continue };
         if terms.variable_sort(i) != Sort::Process {
             continue;
         }
         for clause in terms.conjuncts(body) {
-            let Node::Or(cases) = terms.node(clause).clone() else { continue };
+            let TermNode::Or(cases) = terms.node(clause).clone() else { continue };
             let cases: Vec<Term> = cases.iter().map(|case| terms.substitute(*case, &[(i, j)])).collect();
             for (k, case) in cases.iter().enumerate() {
                 let mut given = inside.clone();

@@ -6,16 +6,16 @@
 use super::eval::{Eval, trouble};
 use super::value::{Faults, Value, at_most, equal, less};
 use super::world::{Fact, Lowered};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::planted::{Bug, planted};
-use crate::term::{Node as TermNode, Role, Sort, Term};
+use crate::term::{Role, Sort, Term, TermNode};
 use heardof_core::ir::widths::word_of;
-use heardof_core::ir::{Algorithm, Expr, Lambda, Node, Op, Pos};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Lambda, Op, Pos};
 
 /// The closure that a function expects.
 pub(super) fn lambda(at: Pos, arguments: &[Expr], k: usize) -> Lowered<&Lambda> {
     match arguments.get(k).map(|e| &e.node) {
-        Some(Node::Lambda(l)) => Ok(l),
+        Some(ExprNode::Lambda(l)) => Ok(l),
         _ => trouble(at, "a closure is expected"),
     }
 }
@@ -30,10 +30,10 @@ fn may_fail(algorithm: &Algorithm, e: &Expr, calls: u32) -> bool {
         _ => false,
     };
     e.any(&|e| match &e.node {
-        Node::Op(Op::Sub, ..) => true,
-        Node::Op(Op::Div | Op::Rem, _, by) => !matches!(by.node, Node::Nat(1..)),
-        Node::Call(name, _) => word_of(name).is_some() || calls_one(name),
-        Node::Method(name, ..) => matches!(name.as_str(), "rotate" | "rotate_from" | "successor") || calls_one(name),
+        ExprNode::Op(Op::Sub, ..) => true,
+        ExprNode::Op(Op::Div | Op::Rem, _, by) => !matches!(by.node, ExprNode::Nat(1..)),
+        ExprNode::Call(name, _) => word_of(name).is_some() || calls_one(name),
+        ExprNode::Method(name, ..) => matches!(name.as_str(), "rotate" | "rotate_from" | "successor") || calls_one(name),
         _ => false,
     })
 }
@@ -241,9 +241,9 @@ impl<'a> Eval<'_, 'a> {
         let premise = self.here(premise);
         let algorithm = self.world.algorithm;
         let owes = self.owes;
-        let again = owes && !planted(Bug::PremiseGuards) && arguments.get(1).is_some_and(|e| may_fail(algorithm, e, MOST_CALLS));
+        let again = owes && !injected(Bug::PremiseGuards) && arguments.get(1).is_some_and(|e| may_fail(algorithm, e, MOST_CALLS));
         self.owes = owes && !again;
-        let mark = if planted(Bug::PremiseGuards) { self.assume(premise) } else { self.suppose(premise) };
+        let mark = if injected(Bug::PremiseGuards) { self.assume(premise) } else { self.suppose(premise) };
         let conclusion = self.argument(at, arguments, 1)?;
         let conclusion = self.as_scalar(at, conclusion)?;
         let conclusion = self.here(conclusion);

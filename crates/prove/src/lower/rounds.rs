@@ -14,7 +14,7 @@ use super::eval::{Eval, Moment, Obligation};
 use super::simplify::under;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
-use crate::term::{Node, Sort, Term, Terms};
+use crate::term::{Sort, Term, TermNode, Terms};
 use heardof_core::ir::Round;
 
 /// A round as formulas.
@@ -138,7 +138,7 @@ fn tree(terms: &mut Terms, equations: Vec<(Term, Term)>) -> Term {
 /// The condition of the outermost choice in a value.
 fn choice(terms: &Terms, value: Term) -> Option<Term> {
     match *terms.node(value) {
-        Node::Ite(c, _, _) => Some(c),
+        TermNode::Ite(c, _, _) => Some(c),
         _ => None,
     }
 }
@@ -146,8 +146,8 @@ fn choice(terms: &Terms, value: Term) -> Option<Term> {
 /// Whether a value depends on the choice `c` itself, rather than on parts of it.
 fn turns_on(terms: &Terms, value: Term, c: Term) -> bool {
     match *terms.node(value) {
-        Node::Ite(d, a, b) => d == c || turns_on(terms, a, c) || turns_on(terms, b, c),
-        Node::Not(inner) => turns_on(terms, inner, c),
+        TermNode::Ite(d, a, b) => d == c || turns_on(terms, a, c) || turns_on(terms, b, c),
+        TermNode::Not(inner) => turns_on(terms, inner, c),
         _ => value == c,
     }
 }
@@ -155,8 +155,8 @@ fn turns_on(terms: &Terms, value: Term, c: Term) -> bool {
 /// The value where `c` is known.
 fn restrict(terms: &mut Terms, value: Term, c: Term, truth: bool) -> Term {
     match *terms.node(value) {
-        Node::Ite(d, a, b) if d == c => restrict(terms, if truth { a } else { b }, c, truth),
-        Node::Ite(d, a, b) => {
+        TermNode::Ite(d, a, b) if d == c => restrict(terms, if truth { a } else { b }, c, truth),
+        TermNode::Ite(d, a, b) => {
             let (a, b) = (restrict(terms, a, c, truth), restrict(terms, b, c, truth));
             terms.ite(d, a, b)
         }

@@ -3,9 +3,9 @@
 //! Worked example: after `3 * mailbox.len() > 2 * n` the mailbox is not empty, so that `most_often` is there; after
 //! `is_coordinator` the destination `to(coordinator, ..)` of every message is the receiver.
 
-use crate::planted::{Bug, planted};
+use crate::injected_bug::{Bug, injected};
 use crate::term::linear::difference;
-use crate::term::{Fun, Node, Sort, Term, Terms};
+use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use std::collections::BTreeSet;
 
 /// `t` where all of `known` hold.
@@ -21,7 +21,7 @@ pub(super) fn under(terms: &mut Terms, known: &[Term], t: Term) -> Term {
         return terms.bool(false);
     }
     match terms.node(t).clone() {
-        Node::And(list) => {
+        TermNode::And(list) => {
             // What comes first is known of the rest.
             let (mut known, mut parts) = (known.to_vec(), vec![]);
             for part in list.iter() {
@@ -31,15 +31,15 @@ pub(super) fn under(terms: &mut Terms, known: &[Term], t: Term) -> Term {
             }
             terms.and(parts)
         }
-        Node::Eq(a, b) if terms.sort(a) == Sort::Bool => {
+        TermNode::Eq(a, b) if terms.sort(a) == Sort::Bool => {
             let (a, b) = (under(terms, known, a), under(terms, known, b));
             terms.eq(a, b)
         }
-        Node::Or(list) => {
+        TermNode::Or(list) => {
             let parts: Vec<Term> = list.iter().map(|part| under(terms, known, *part)).collect();
             terms.or(parts)
         }
-        Node::Not(inner) => {
+        TermNode::Not(inner) => {
             let inner = under(terms, known, inner);
             terms.not(inner)
         }
@@ -52,15 +52,15 @@ pub(super) fn under(terms: &mut Terms, known: &[Term], t: Term) -> Term {
 pub(super) fn non_empty(terms: &Terms, naturals: &BTreeSet<Fun>, t: Term) -> Option<Term> {
     let (sum, constant, strict) = difference(terms, t)?;
     let natural = |t: &Term| match terms.node(*t) {
-        Node::Card(_) => true,
-        Node::App(fun, _) => naturals.contains(fun) || planted(Bug::OptionIsNatural) && terms.sort(*t) == Sort::Int,
+        TermNode::Card(_) => true,
+        TermNode::App(fun, _) => naturals.contains(fun) || injected(Bug::OptionIsNatural) && terms.sort(*t) == Sort::Int,
         _ => false,
     };
     let mut positive = sum.iter().filter(|(_, k)| **k > 0);
     let (only, rest) = (positive.next()?, positive.next());
     let fits = rest.is_none() && sum.keys().all(natural) && (constant < 0 || strict && constant == 0);
     match terms.node(*only.0) {
-        Node::Card(set) if fits => Some(*set),
+        TermNode::Card(set) if fits => Some(*set),
         _ => None,
     }
 }
@@ -80,7 +80,7 @@ pub(super) fn holds_of_sizes(terms: &mut Terms, t: Term) -> bool {
 pub(super) fn direction(terms: &Terms, comparison: Term, t: Term) -> Option<bool> {
     let (sum, _, _) = difference(terms, comparison)?;
     let inside = |summand: &Term| *summand != t && mentions(terms, *summand, &|part| part == t);
-    if sum.keys().any(inside) && !planted(Bug::OneOccurrence) { None } else { sum.get(&t).map(|k| *k > 0) }
+    if sum.keys().any(inside) && !injected(Bug::OneOccurrence) { None } else { sum.get(&t).map(|k| *k > 0) }
 }
 
 /// Whether `wanted` occurs in `t`, outside or inside of sets.

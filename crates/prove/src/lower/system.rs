@@ -13,7 +13,7 @@ use super::simplify::{direction, holds_of_sizes, mentions};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place};
 use crate::origin::Origin;
-use crate::term::{Node as TermNode, Role, Sort, Term, Terms, Var};
+use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Expr, Lambda, Pat, Pos};
 
@@ -312,7 +312,7 @@ impl<'a> Eval<'_, 'a> {
             let body = terms.and([then, by_all]);
             let same = terms.eq(now, body);
             let formula = terms.forall(&[variable], same);
-            self.world.facts.push(Fact { about, label: Origin::Round("kernel").to_string(), formula });
+            self.world.facts.push(Fact { about, label: Origin::Kernel.to_string(), formula });
         }
         Ok(kernel)
     }

@@ -157,15 +157,15 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
 
 /// `if c { a } else { b }` between formulas, without `if` where a literal makes it needless.
 pub(super) fn either(terms: &mut Terms, c: Term, a: Term, b: Term) -> Term {
-    use crate::term::Node;
+    use crate::term::TermNode;
     match (terms.node(a).clone(), terms.node(b).clone()) {
-        (Node::Bool(true), _) => terms.or([c, b]),
-        (Node::Bool(false), _) => {
+        (TermNode::Bool(true), _) => terms.or([c, b]),
+        (TermNode::Bool(false), _) => {
             let not_c = terms.not(c);
             terms.and([not_c, b])
         }
-        (_, Node::Bool(true)) => terms.implies(c, a),
-        (_, Node::Bool(false)) => terms.and([c, a]),
+        (_, TermNode::Bool(true)) => terms.implies(c, a),
+        (_, TermNode::Bool(false)) => terms.and([c, a]),
         _ => terms.ite(c, a, b),
     }
 }
@@ -233,7 +233,7 @@ pub(super) fn equal(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
 }
 
 pub(super) fn is_true(terms: &Terms, t: Term) -> bool {
-    matches!(terms.node(t), crate::term::Node::Bool(true))
+    matches!(terms.node(t), crate::term::TermNode::Bool(true))
 }
 
 /// Whether a set has no element.

@@ -12,11 +12,11 @@ use super::symbols::Symbols;
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
 use crate::origin::Origin;
-use crate::term::{Fun, Node as TermNode, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::widths::{calculated, word_of};
-use heardof_core::ir::{Algorithm, Expr, Node, Op, Pos};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Op, Pos};
 use std::collections::BTreeMap;
 
 /// The largest number in formulas. Whoever reads them adds some of these up, far below 2^63.
@@ -155,8 +155,8 @@ impl World<'_> {
 /// The number that an expression writes.
 fn literal(e: &Expr) -> Option<i64> {
     match &e.node {
-        Node::Nat(k) => i64::try_from(*k).ok(),
-        Node::Call(name, calculation) if word_of(name).is_some() => literal(calculation.first()?),
+        ExprNode::Nat(k) => i64::try_from(*k).ok(),
+        ExprNode::Call(name, calculation) if word_of(name).is_some() => literal(calculation.first()?),
         _ => None,
     }
 }
@@ -166,15 +166,15 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn calculation(&mut self, at: Pos, word: &Data, e: &'a Expr) -> Lowered<Value> {
         let signed = is_signed(word);
         let result = match &e.node {
-            Node::Nat(_) if signed => {
+            ExprNode::Nat(_) if signed => {
                 let (zero, k) = (self.world.zero(), self.scalar(e)?);
                 return Ok(Value::Scalar(self.terms().add([zero, k])));
             }
-            Node::Op(op, a, b) if signed => {
+            ExprNode::Op(op, a, b) if signed => {
                 let (x, y) = (self.scalar(a)?, self.scalar(b)?);
                 self.signed(at, *op, (x, literal(a)), (y, literal(b)))?
             }
-            Node::Method(name, a, arguments) if signed => {
+            ExprNode::Method(name, a, arguments) if signed => {
                 let (a, [b]) = (self.eval(a)?, arguments.as_slice()) else { return trouble(at, format!("`{name}` takes one argument")) };
                 let (a, b) = (self.number(at, a)?, self.scalar(b)?);
                 return Ok(Value::Scalar(self.saturated(word, a, b)));
@@ -185,10 +185,10 @@ impl<'a> Eval<'_, 'a> {
             }
         };
         let what = match &e.node {
-            Node::Op(Op::Add, ..) => "add",
-            Node::Op(Op::Mul, ..) => "mul",
+            ExprNode::Op(Op::Add, ..) => "add",
+            ExprNode::Op(Op::Mul, ..) => "mul",
             // Of unsigned numbers what is below zero is demanded where the difference is taken, and it is no larger than these.
-            Node::Op(Op::Sub, ..) if signed => "sub",
+            ExprNode::Op(Op::Sub, ..) if signed => "sub",
             // Divisors are positive.
             _ => return Ok(Value::Scalar(result)),
         };

@@ -9,9 +9,9 @@
 
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Fit, Mailbox, Value};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::planted::{Bug, planted};
-use crate::term::{Fun, Node, Role, Sort, Term, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{self, Algorithm, Expr, Pos};
 use std::collections::{BTreeMap, BTreeSet};
@@ -262,15 +262,15 @@ impl<'a> World<'a> {
 
 /// Whether there are requests. Their sort does not tell: `()` stands for none, and is what some ask for.
 pub(crate) fn requests(algorithm: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, ir::Node::Method(name, _, arguments) if name == "request" && arguments.is_empty());
+    let asks = |e: &Expr| matches!(&e.node, ir::ExprNode::Method(name, _, arguments) if name == "request" && arguments.is_empty());
     algorithm.request != Data::Unit
-        || !planted(Bug::RequestsForgotten) && algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks)))
+        || !injected(Bug::RequestsForgotten) && algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks)))
 }
 
 /// Whether a bound says that a symbol is not negative.
 fn is_natural(terms: &Terms, bound: Term, about: Fun) -> bool {
-    let Node::Le(least, value) = terms.node(bound) else { return false };
-    matches!(terms.node(*least), Node::Int(0..)) && matches!(terms.node(*value), Node::App(fun, _) if *fun == about)
+    let TermNode::Le(least, value) = terms.node(bound) else { return false };
+    matches!(terms.node(*least), TermNode::Int(0..)) && matches!(terms.node(*value), TermNode::App(fun, _) if *fun == about)
 }
 
 fn shapes(algorithm: &Algorithm) -> BTreeMap<String, Shape> {

@@ -5,7 +5,7 @@
 //! decided.
 
 use super::{Oracle, Recording, Run, context};
-use heardof_core::ir::Kind;
+use heardof_core::ir::SpecKind;
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{Mailbox, Pid};
@@ -70,7 +70,7 @@ impl<P: Specified> Run<'_, P> {
 /// Whether a liveness predicate speaks of this round of the good phase that leads to `stage`.
 fn speaks<P: Process>(predicate: &Spec<P>, stage: usize, round: &str) -> bool {
     match &predicate.kind {
-        Kind::Liveness { rounds, stage: of } => {
+        SpecKind::Liveness { rounds, stage: of } => {
             (rounds.is_empty() || rounds.iter().any(|name| name == round)) && of.is_none_or(|of| of == stage)
         }
         _ => false,

@@ -40,7 +40,7 @@ fn a_part_of_the_log_is_asked_for_once() {
     let mut cluster = Cluster::new(2);
     // At a port that is never given back: others, who look for free ones, might take it.
     let listener = TcpListener::bind("127.0.0.1:0").expect("there are free ports");
-    cluster.doors[1] = listener.local_addr().expect("it is bound");
+    cluster.client_addresses[1] = listener.local_addr().expect("it is bound");
     let begun = now();
     cluster.replicas.push(cluster.replica(0));
     let (mut stream, _) = listener.accept().expect("it calls");

@@ -38,7 +38,7 @@ pub struct Cluster {
     pub by: Vec<Vec<String>>,
     pub replicas: Vec<Child>,
     pub peers: Vec<SocketAddr>,
-    pub doors: Vec<SocketAddr>,
+    pub client_addresses: Vec<SocketAddr>,
 }
 
 impl Cluster {
@@ -55,9 +55,9 @@ impl Cluster {
     /// Replicas that are not started yet.
     pub fn new(n: usize) -> Cluster {
         let addresses = reserve_addresses(2 * n).expect("there are free ports").leak();
-        let (peers, doors) = addresses.split_at(n);
+        let (peers, client_addresses) = addresses.split_at(n);
         let mut cluster = Cluster::default();
-        (cluster.peers, cluster.doors) = (peers.to_vec(), doors.to_vec());
+        (cluster.peers, cluster.client_addresses) = (peers.to_vec(), client_addresses.to_vec());
         cluster
     }
 
@@ -81,7 +81,7 @@ impl Cluster {
         let words: Vec<String> = self.by.get(id).into_iter().flatten().cloned().chain([program.into()]).collect();
         let mut command = Command::new(&words[0]);
         command.args(&words[1..]).args(&self.options);
-        command.args(["--id", &id.to_string(), "--peers", &list(&self.peers), "--clients", &list(&self.doors)]);
+        command.args(["--id", &id.to_string(), "--peers", &list(&self.peers), "--clients", &list(&self.client_addresses)]);
         if let Some(folder) = &self.storage {
             command.arg("--storage").arg(folder.join(id.to_string()));
         }
@@ -97,13 +97,13 @@ impl Cluster {
     /// Who leads, as the first knows that says that it does.
     pub fn leader(&self) -> usize {
         let until = now() + PATIENCE;
-        let leads = |door: &SocketAddr| {
-            let mut client = Client::new(*door, until)?;
+        let leads = |address: &SocketAddr| {
+            let mut client = Client::new(*address, until)?;
             client.0.get_ref().set_read_timeout(Some(Duration::from_millis(300))).expect("a time");
             client.text("INFO").filter(|text| text.contains("\nleads:1\r"))
         };
         loop {
-            if let Some(leader) = self.doors.iter().position(|door| leads(door).is_some()) {
+            if let Some(leader) = self.client_addresses.iter().position(|address| leads(address).is_some()) {
                 return leader;
             }
             assert!(now() < until, "somebody leads");
@@ -140,10 +140,10 @@ pub fn memory(cluster: &Cluster, id: usize) -> u64 {
 pub struct Client(pub BufReader<TcpStream>);
 
 impl Client {
-    /// Tries until the door is open.
-    pub fn new(door: SocketAddr, until: Instant) -> Option<Client> {
+    /// Tries until the address is open.
+    pub fn new(address: SocketAddr, until: Instant) -> Option<Client> {
         loop {
-            match TcpStream::connect_timeout(&door, PATIENCE) {
+            match TcpStream::connect_timeout(&address, PATIENCE) {
                 Ok(stream) => {
                     stream.set_read_timeout(Some(PATIENCE)).expect("a time");
                     stream.set_nodelay(true).expect("a socket");
@@ -173,9 +173,9 @@ impl Client {
 }
 
 /// Whether a replica takes part (again) before patience ends. Only then can the others do without one more.
-pub fn takes_part(door: SocketAddr) -> bool {
+pub fn takes_part(address: SocketAddr) -> bool {
     let until = now() + PATIENCE;
-    let asked = || Client::new(door, until)?.ask("GET /ready HTTP/1.1\r\n");
+    let asked = || Client::new(address, until)?.ask("GET /ready HTTP/1.1\r\n");
     while now() < until {
         if asked().is_some_and(|answer| answer == "HTTP/1.1 200 OK") {
             return true;
@@ -222,13 +222,13 @@ impl Object for Counter {
 }
 
 /// Adds to counters until the end, at one replica, or the next if that one is gone.
-pub fn work(doors: &[SocketAddr], first: usize, start: Instant, end: Instant) -> Vec<Operation<Counter>> {
-    let (mut door, mut history, mut bits) = (first, vec![], first as u64 + 1);
+pub fn work(client_addresses: &[SocketAddr], first: usize, start: Instant, end: Instant) -> Vec<Operation<Counter>> {
+    let (mut address, mut history, mut bits) = (first, vec![], first as u64 + 1);
     let mut client = None;
     while now() < end {
         let Some(asks) = &mut client else {
-            client = Client::new(doors[door % doors.len()], now());
-            door += usize::from(client.is_none());
+            client = Client::new(client_addresses[address % client_addresses.len()], now());
+            address += usize::from(client.is_none());
             continue;
         };
         bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
@@ -240,7 +240,7 @@ pub fn work(doors: &[SocketAddr], first: usize, start: Instant, end: Instant) ->
             answer.as_ref().map(|answer| answer.strip_prefix(':').and_then(|sum| sum.parse().ok()).unwrap_or_else(|| panic!("{answer}")));
         history.push(Operation { key, input: by, called, returned: sum.map(|sum| (nanos(), sum)) });
         if sum.is_none() {
-            (client, door) = (None, door + 1);
+            (client, address) = (None, address + 1);
         }
     }
     history
@@ -256,13 +256,13 @@ impl Drop for Ends<'_> {
 }
 
 /// What four clients of these replicas see while something happens to them, and until each has been answered some more times.
-pub fn under_load(doors: &[SocketAddr], start: Instant, happens: impl FnOnce()) -> Vec<Operation<Counter>> {
+pub fn under_load(client_addresses: &[SocketAddr], start: Instant, happens: impl FnOnce()) -> Vec<Operation<Counter>> {
     let stop = AtomicBool::new(false);
     let until_stopped = |k: usize| {
         let mut history = vec![];
         let (mut after, mut until) = (0, None);
         while after < ANSWERS {
-            let more = work(doors, k, start, now() + Duration::from_millis(50));
+            let more = work(client_addresses, k, start, now() + Duration::from_millis(50));
             if stop.load(Ordering::Relaxed) {
                 after += more.iter().filter(|operation| operation.returned.is_some()).count();
                 assert!(now() < *until.get_or_insert_with(|| now() + PATIENCE), "client {k} is answered again");

@@ -4,7 +4,7 @@ use crate::cluster::{Client, Cluster, PATIENCE, now};
 use std::io::{Read, Write};
 
 fn client(cluster: &Cluster, id: usize) -> Client {
-    Client::new(cluster.doors[id], now() + PATIENCE).expect("it lets clients in")
+    Client::new(cluster.client_addresses[id], now() + PATIENCE).expect("it lets clients in")
 }
 
 fn request(words: &[&[u8]]) -> Vec<u8> {

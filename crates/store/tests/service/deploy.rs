@@ -32,8 +32,8 @@ fn the_service_is_started_again_and_reads_what_belongs_to_root() {
     let credentials = values(&secrets, "LoadCredential");
     let command = values(&secrets, "ExecStart").pop().expect("a command");
     assert!(command.starts_with(values(&service, "ExecStart")[0]), "the same, and more");
-    let (own, door) = (([127, 0, 0, 1], 7100).into(), ([127, 0, 0, 1], 6380).into());
-    let certificate = heardof_log::certificate_names(own, door)[0].replace(".heardof-store", "");
+    let (own, address) = (([127, 0, 0, 1], 7100).into(), ([127, 0, 0, 1], 6380).into());
+    let certificate = heardof_log::certificate_names(own, address)[0].replace(".heardof-store", "");
     for file in ["password".into(), "ca.pem".into(), format!("{certificate}.pem"), format!("{certificate}.key")] {
         let given = credentials.iter().find(|credential| credential.starts_with(&format!("{file}:")));
         assert!(given.is_some_and(|given| given.ends_with(&format!("/{file}"))), "{file} is not given to the service");

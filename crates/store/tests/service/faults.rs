@@ -95,10 +95,10 @@ impl Fault {
 /// Each fault strikes the leader several times, under load.
 fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: Duration) {
     let start = now();
-    assert!(Client::new(cluster.doors[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+    assert!(Client::new(cluster.client_addresses[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
     let struck = Mutex::new(vec![]);
     let time = || start.elapsed().as_nanos() as u64;
-    let history = under_load(&cluster.doors, start, || {
+    let history = under_load(&cluster.client_addresses, start, || {
         for round in 0..times(1) {
             for fault in faults {
                 let leader = cluster.leader();
@@ -110,8 +110,9 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                 } else {
                     all(true)
                 }
-                let other = (0..cluster.doors.len()).rfind(|id| *id != leader).expect("there are others");
-                let answers = Client::new(cluster.doors[other], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
+                let other = (0..cluster.client_addresses.len()).rfind(|id| *id != leader).expect("there are others");
+                let answers =
+                    Client::new(cluster.client_addresses[other], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
                 assert!(answers.is_some(), "round {round}: {fault:?}: the others go on while it lasts");
                 std::thread::park_timeout(how_long);
                 if let Fault::Paused = fault {
@@ -120,9 +121,9 @@ fn strikes(cluster: &Cluster, nets: Option<&Nets>, faults: &[Fault], how_long: D
                     all(false)
                 }
                 let healed = time();
-                for door in &cluster.doors {
-                    let answers = Client::new(*door, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
-                    assert!(answers.is_some(), "round {round}: {fault:?}: {door} answers again");
+                for address in &cluster.client_addresses {
+                    let answers = Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+                    assert!(answers.is_some(), "round {round}: {fault:?}: {address} answers again");
                 }
                 struck.lock().expect("nobody panics").push((format!("{fault:?}"), begun, healed, time()));
                 std::thread::park_timeout(Duration::from_millis(200));
@@ -158,7 +159,7 @@ fn networks_may_part_replicas() {
     let mut cluster = Cluster::new(3);
     let Some(nets) = Nets::new(3) else { return println!("NOT TESTED: networks of its own need root, and the program ip") };
     let at = |port| nets.addresses.iter().map(|address| SocketAddr::new(*address, port)).collect();
-    (cluster.peers, cluster.doors) = (at(7100), at(6380));
+    (cluster.peers, cluster.client_addresses) = (at(7100), at(6380));
     cluster.by = nets.names.iter().map(|name| ["ip", "netns", "exec", name].map(String::from).into()).collect();
     let cluster = cluster.started();
     let faults = [Fault::Isolated, Fault::Mute, Fault::Deaf, Fault::ApartFromOne];
@@ -184,9 +185,9 @@ fn a_disk_may_be_full() {
     }
     let cluster = Cluster::with(3, Some(folder));
     let start = now();
-    let mut client = Client::new(cluster.doors[2], start + PATIENCE).expect("it answers");
+    let mut client = Client::new(cluster.client_addresses[2], start + PATIENCE).expect("it answers");
     assert!(client.ask("PING").is_some(), "it answers");
-    let history = under_load(&cluster.doors, start, || {
+    let history = under_load(&cluster.client_addresses, start, || {
         let (value, other) = ("x".repeat(30_000), small.0.join("of somebody else"));
         // Whatever the journals have left.
         std::fs::write(&other, vec![1; 30 << 20]).expect("there is room");
@@ -194,13 +195,13 @@ fn a_disk_may_be_full() {
             assert_eq!(client.ask(&format!("SET key{} {value}", k % 8)).as_deref(), Some("+OK"), "the others go on");
         }
         // It does not vote, so it learns what was decided from the others, and is behind.
-        let ask = || Client::new(cluster.doors[1], now() + PATIENCE).and_then(|mut client| client.text("INFO"));
+        let ask = || Client::new(cluster.client_addresses[1], now() + PATIENCE).and_then(|mut client| client.text("INFO"));
         let until = now() + PATIENCE;
         while ask().is_none_or(|figures| figures.contains("disk_full_total:0")) {
             assert!(now() < until, "it says that its disk is full");
         }
         std::fs::remove_file(other).expect("it is there");
-        let answers = Client::new(cluster.doors[1], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
+        let answers = Client::new(cluster.client_addresses[1], now() + PATIENCE).and_then(|mut client| client.ask("INCRBY 0 0"));
         assert!(answers.is_some(), "it goes on when there is room");
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");

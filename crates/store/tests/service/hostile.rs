@@ -8,8 +8,8 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 /// Says something, as far as it is taken, and what is answered before the end.
-fn told(door: SocketAddr, said: &[u8]) -> String {
-    let mut stream = TcpStream::connect(door).expect("it listens");
+fn told(address: SocketAddr, said: &[u8]) -> String {
+    let mut stream = TcpStream::connect(address).expect("it listens");
     stream.set_read_timeout(Some(PATIENCE)).expect("a time");
     // It may be hung up on in the middle.
     let _ = stream.write_all(said);
@@ -21,8 +21,8 @@ fn told(door: SocketAddr, said: &[u8]) -> String {
 }
 
 /// How long a command of somebody else takes at most, of a few.
-fn others_wait(door: SocketAddr) -> Duration {
-    let mut client = Client::new(door, now() + PATIENCE).expect("it lets clients in");
+fn others_wait(address: SocketAddr) -> Duration {
+    let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
     let one = |_| {
         let asked = now();
         assert!(client.ask("INCR calm").is_some_and(|answer| answer.starts_with(':')), "it answers others");
@@ -34,8 +34,8 @@ fn others_wait(door: SocketAddr) -> Duration {
 #[test]
 fn who_says_nonsense_is_told_so() {
     let cluster = Cluster::start(3);
-    let door = cluster.doors[1];
-    others_wait(door);
+    let address = cluster.client_addresses[1];
+    others_wait(address);
     let before = memory(&cluster, 1);
     let noise: Vec<u8> = (0..1_000_000_u32).map(|k| (k.wrapping_mul(2_654_435_761) >> 13) as u8 | 1).collect();
     let endless = [&b"*2\r\n$3\r\nGET\r\n$500000000\r\n"[..], &vec![b'x'; 20 << 20]].concat();
@@ -46,26 +46,26 @@ fn who_says_nonsense_is_told_so() {
         ("another protocol", b"*1\r\n+GET\r\n", "-ERR Protocol error: expected '$' and a length"),
         ("one error among many requests", &[&b"PING\r\n".repeat(100)[..], b"*x\r\n"].concat(), "-ERR Protocol error"),
     ] {
-        let answer = told(door, said);
+        let answer = told(address, said);
         assert!(answer.contains(expected), "{name}: {answer:?}");
     }
     // Whatever that is taken for: it ends, and harms nobody.
-    told(door, &[&noise, &b"\r\n*x\r\n"[..]].concat());
+    told(address, &[&noise, &b"\r\n*x\r\n"[..]].concat());
     let after = memory(&cluster, 1);
-    println!("{before} MB before, {after} MB after; others wait {:?} at most", others_wait(door));
+    println!("{before} MB before, {after} MB after; others wait {:?} at most", others_wait(address));
     assert!(after < before + 100, "{before} MB, then {after} MB");
 }
 
 #[test]
 fn who_does_not_read_is_not_listened_to() {
     let cluster = Cluster::start(3);
-    let door = cluster.doors[1];
-    let mut client = Client::new(door, now() + PATIENCE).expect("it lets clients in");
+    let address = cluster.client_addresses[1];
+    let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask(&format!("SET long {}", "x".repeat(40_000))).as_deref(), Some("+OK"));
     let before = memory(&cluster, 1);
     let slow: Vec<TcpStream> = (0..20)
         .map(|_| {
-            let mut stream = TcpStream::connect(door).expect("it listens");
+            let mut stream = TcpStream::connect(address).expect("it listens");
             stream.set_write_timeout(Some(Duration::from_millis(50))).expect("a time");
             // Forty gigabytes of answers, if it was for them.
             let asked = stream.write_all(&b"GET long\r\n".repeat(50_000));
@@ -79,7 +79,7 @@ fn who_does_not_read_is_not_listened_to() {
             stream
         })
         .collect();
-    let wait = others_wait(door);
+    let wait = others_wait(address);
     let after = memory(&cluster, 1);
     println!("{} slow clients: {before} MB before, {after} MB after; others wait {wait:?} at most", slow.len());
     assert!(after < before + 200, "{before} MB, then {after} MB");
@@ -89,17 +89,17 @@ fn who_does_not_read_is_not_listened_to() {
 fn many_may_come_and_say_little() {
     let count = std::env::var("CLIENTS").map_or(400, |text| text.parse().expect("CLIENTS is a number"));
     let cluster = Cluster::start(3);
-    let door = cluster.doors[1];
-    let (alone, before) = (others_wait(door), memory(&cluster, 1));
+    let address = cluster.client_addresses[1];
+    let (alone, before) = (others_wait(address), memory(&cluster, 1));
     let half = b"*2\r\n$3\r\nGET\r\n$1";
     let all: Vec<TcpStream> = (0..count)
         .map(|_| {
-            let mut stream = TcpStream::connect(door).expect("it listens");
+            let mut stream = TcpStream::connect(address).expect("it listens");
             stream.write_all(half).expect("it is let in");
             stream
         })
         .collect();
-    let (wait, after) = (others_wait(door), memory(&cluster, 1));
+    let (wait, after) = (others_wait(address), memory(&cluster, 1));
     println!("{} clients: {before} MB before, {after} MB after; others wait {wait:?} at most, {alone:?} before", all.len());
     assert!(after < before + 100, "{before} MB, then {after} MB");
     // Each can still finish what it has begun.

@@ -15,7 +15,8 @@ use std::time::Duration;
 fn every_replica_answers_every_client() {
     let cluster = Cluster::start(3);
     let until = now() + PATIENCE;
-    let mut clients: Vec<Client> = cluster.doors.iter().map(|door| Client::new(*door, until).expect("it lets clients in")).collect();
+    let mut clients: Vec<Client> =
+        cluster.client_addresses.iter().map(|address| Client::new(*address, until).expect("it lets clients in")).collect();
     assert_eq!(clients[1].ask("SET greeting hello").as_deref(), Some("+OK"));
     for client in &mut clients {
         assert_eq!(client.ask("GET greeting").as_deref(), Some("$5"));
@@ -24,10 +25,10 @@ fn every_replica_answers_every_client() {
         assert_eq!(value, "hello\r\n");
     }
     // Who speaks something else harms nobody.
-    let mut stranger = Client::new(cluster.doors[0], until).expect("it lets clients in");
+    let mut stranger = Client::new(cluster.client_addresses[0], until).expect("it lets clients in");
     assert_eq!(stranger.ask("*1\r\n:3").as_deref(), Some("-ERR Protocol error: expected '$' and a length"));
     // Nor does who claims to be a replica, and to know what slot 5 has decided.
-    let mut liar = Client::new(cluster.doors[0], until).expect("it lets clients in");
+    let mut liar = Client::new(cluster.client_addresses[0], until).expect("it lets clients in");
     let decided = [&[0, 35, 0, 0, 0, 3, 5][..], &[0; 7], &[0; 26]].concat();
     liar.0.get_mut().write_all(&decided).expect("it is not refused yet");
     assert_eq!(liar.0.read_line(&mut String::new()).expect("the end"), 0);
@@ -45,9 +46,12 @@ fn nothing_acknowledged_is_lost_when_the_leader_is_killed() {
     for kill in 0..kills {
         let mut cluster = Cluster::start(3);
         let start = now();
-        assert!(Client::new(cluster.doors[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
-        let (doors, mut killed) = (cluster.doors.clone(), 0);
-        let history = under_load(&doors, start, || {
+        assert!(
+            Client::new(cluster.client_addresses[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(),
+            "it answers"
+        );
+        let (client_addresses, mut killed) = (cluster.client_addresses.clone(), 0);
+        let history = under_load(&client_addresses, start, || {
             std::thread::park_timeout(Duration::from_millis(300));
             killed = start.elapsed().as_nanos() as u64;
             cluster.replicas[0].kill().expect("it runs");
@@ -69,15 +73,15 @@ fn all_can_be_killed_at_once_if_they_have_disks() {
     let folder = folder("disks");
     let mut cluster = Cluster::with(3, Some(folder));
     let start = now();
-    let doors = cluster.doors.clone();
+    let client_addresses = cluster.client_addresses.clone();
     let kills = std::env::var("KILLS").map_or(3, |text| text.parse().expect("KILLS is a number"));
-    let history = under_load(&doors, start, || {
+    let history = under_load(&client_addresses, start, || {
         for _ in 0..kills {
             std::thread::park_timeout(Duration::from_millis(400));
             cluster.replicas.iter_mut().for_each(|replica| replica.kill().expect("it runs"));
             cluster.replicas.iter_mut().for_each(|replica| assert!(replica.wait().is_ok(), "it is gone"));
             cluster.replicas = (0..3).map(|id| cluster.replica(id)).collect();
-            let answers = Client::new(doors[0], now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+            let answers = Client::new(client_addresses[0], now() + PATIENCE).and_then(|mut client| client.ask("PING"));
             assert!(answers.is_some(), "they answer again");
         }
         std::thread::park_timeout(Duration::from_millis(400));
@@ -92,10 +96,10 @@ fn replicas_join_and_leave_while_clients_go_on() {
     let folder = folder("members");
     let mut cluster = Cluster::with(3, Some(folder.clone()));
     let new = reserve_addresses(4).expect("there are free ports").leak();
-    let (start, first) = (now(), cluster.doors[1]);
+    let (start, first) = (now(), cluster.client_addresses[1]);
     assert!(Client::new(first, start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
-    let doors = [&cluster.doors[..], &new[2..]].concat();
-    let history = under_load(&doors, start, || {
+    let client_addresses = [&cluster.client_addresses[..], &new[2..]].concat();
+    let history = under_load(&client_addresses, start, || {
         for k in 0..2 {
             let begun = now();
             let mut command = Command::new(env!("CARGO_BIN_EXE_heardof-store"));
@@ -128,19 +132,19 @@ fn replicas_join_and_leave_while_clients_go_on() {
 /// Each in turn is killed and started again, under load. `forgets`: what it had on its disk is gone.
 fn started_again(cluster: &mut Cluster, forgets: &dyn Fn(usize)) {
     let start = now();
-    let ask = |door: SocketAddr| Client::new(door, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
-    assert!(ask(cluster.doors[2]).is_some(), "it answers");
-    let doors = cluster.doors.clone();
-    let history = under_load(&doors, start, || {
+    let ask = |address: SocketAddr| Client::new(address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+    assert!(ask(cluster.client_addresses[2]).is_some(), "it answers");
+    let client_addresses = cluster.client_addresses.clone();
+    let history = under_load(&client_addresses, start, || {
         for id in 0..3 {
             cluster.replicas[id].kill().expect("it runs");
             cluster.replicas[id].wait().expect("it is gone");
             forgets(id);
             let begun = now();
             cluster.replicas[id] = cluster.replica(id);
-            assert!(ask(cluster.doors[id]).is_some(), "replica {id} answers again");
+            assert!(ask(cluster.client_addresses[id]).is_some(), "replica {id} answers again");
             let answers = begun.elapsed();
-            assert!(takes_part(cluster.doors[id]), "replica {id} takes part again");
+            assert!(takes_part(cluster.client_addresses[id]), "replica {id} takes part again");
             println!("replica {id} answers again after {} ms, and takes part after {}", answers.as_millis(), begun.elapsed().as_millis());
         }
     });

@@ -19,9 +19,9 @@ fn clients_leave_files_for_the_disk() {
     cluster.storage = Some(folder("files"));
     cluster.by = vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into()];
     let mut cluster = cluster.started();
-    let mut client = Client::new(cluster.doors[0], now() + PATIENCE).expect("it lets clients in");
+    let mut client = Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("PING").as_deref(), Some("+PONG"));
-    let _others: Vec<TcpStream> = (0..200).map(|_| TcpStream::connect(cluster.doors[0]).expect("the system takes it")).collect();
+    let _others: Vec<TcpStream> = (0..200).map(|_| TcpStream::connect(cluster.client_addresses[0]).expect("the system takes it")).collect();
     // More than one journal has room for.
     let value = "x".repeat(40_000);
     for k in 0..1000 {
@@ -34,13 +34,13 @@ fn clients_leave_files_for_the_disk() {
 #[test]
 fn who_has_gone_leaves_no_connection() {
     let cluster = Cluster::start(1);
-    let door = cluster.doors[0];
-    let mut client = Client::new(door, now() + PATIENCE).expect("it lets clients in");
+    let address = cluster.client_addresses[0];
+    let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("PING").as_deref(), Some("+PONG"));
     let before = open_files(&cluster, 0);
     let long = [&[0][..], &[0xff, 0xff, 0xff, 0].repeat(500_000)].concat();
     for said in [&[][..], &[0], &[0, 9, 0, 0, 0, 1], b"\0GET key\r\n", &long, &[b'*'; 3_000_000]] {
-        let mut stream = TcpStream::connect(door).expect("it listens");
+        let mut stream = TcpStream::connect(address).expect("it listens");
         stream.set_write_timeout(Some(Duration::from_millis(100))).expect("a time");
         // It may be hung up on in the middle.
         let _ = stream.write_all(said);
@@ -56,10 +56,10 @@ fn who_has_gone_leaves_no_connection() {
 #[test]
 fn connections_on_which_nothing_is_said_are_looked_after() {
     let cluster = Cluster::start(1);
-    let mut client = Client::new(cluster.doors[0], now() + PATIENCE).expect("it lets clients in");
+    let mut client = Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("PING").as_deref(), Some("+PONG"));
     let at = |port: u16| format!("0100007F:{port:04X}");
-    let (own, other) = (at(cluster.doors[0].port()), at(client.0.get_ref().local_addr().expect("it is bound").port()));
+    let (own, other) = (at(cluster.client_addresses[0].port()), at(client.0.get_ref().local_addr().expect("it is bound").port()));
     let until = now() + PATIENCE;
     let timer = || {
         let table = std::fs::read_to_string("/proc/net/tcp").expect("Linux has it");

@@ -13,7 +13,7 @@ fn the_example_of_a_configuration_starts() {
     let mut example = include_str!("../../deploy/heardof-store.toml").to_string();
     for id in 0..3 {
         example = example.replace(&format!("127.0.0.1:710{id}"), &cluster.peers[id].to_string());
-        example = example.replace(&format!("127.0.0.1:638{id}"), &cluster.doors[id].to_string());
+        example = example.replace(&format!("127.0.0.1:638{id}"), &cluster.client_addresses[id].to_string());
     }
     for id in 0..3 {
         // On a machine of its own, each has one folder.
@@ -22,7 +22,7 @@ fn the_example_of_a_configuration_starts() {
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof-store"));
         cluster.replicas.push(spawned(command.arg("--config").arg(file).args(["--id", &id.to_string()])));
     }
-    let mut client = Client::new(cluster.doors[1], now() + PATIENCE).expect("it lets clients in");
+    let mut client = Client::new(cluster.client_addresses[1], now() + PATIENCE).expect("it lets clients in");
     assert_eq!(client.ask("SET greeting hello").as_deref(), Some("+OK"));
     assert!(folder.join("data2").join("lock").exists(), "its folder is beside the file");
 }
@@ -45,14 +45,17 @@ fn what_is_wrong_in_a_configuration_has_a_line() {
 /// An answer over TLS, as far as this.
 fn asked(cluster: &Cluster, access: &Access, request: &str, end: &str) -> Option<String> {
     let whole = |answer: &[u8]| String::from_utf8_lossy(answer).contains(end);
-    heardof_net::ask(cluster.doors[1], Some(access), request.as_bytes(), PATIENCE, whole).ok().and_then(|text| String::from_utf8(text).ok())
+    heardof_net::ask(cluster.client_addresses[1], Some(access), request.as_bytes(), PATIENCE, whole)
+        .ok()
+        .and_then(|text| String::from_utf8(text).ok())
 }
 
 #[test]
 fn with_certificates_nobody_else_speaks_or_listens() {
     let (certificates, others) = (folder("certificates"), folder("other certificates"));
     let mut cluster = Cluster::new(3);
-    let names: Vec<_> = cluster.peers.iter().zip(&cluster.doors).map(|(peer, door)| certificate_names(*peer, *door)).collect();
+    let names: Vec<_> =
+        cluster.peers.iter().zip(&cluster.client_addresses).map(|(peer, address)| certificate_names(*peer, *address)).collect();
     for folder in [&certificates, &others] {
         heardof_net::issue_certificates(folder, &names[..2]).expect("made");
     }
@@ -67,12 +70,15 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     eventually("it is ready", || asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some());
     let stranger = Access::open(&others).expect("they are there");
     assert_eq!(asked(&cluster, &stranger, "GET greeting\r\n", "hello"), None, "another authority");
-    assert!(Client::new(cluster.doors[1], until).expect("it listens").ask("GET greeting").is_none_or(|said| !said.contains("hello")));
+    assert!(
+        Client::new(cluster.client_addresses[1], until).expect("it listens").ask("GET greeting").is_none_or(|said| !said.contains("hello"))
+    );
     // Who is to change the replicas has to show a certificate.
     let of = |folder: &std::path::Path| admin::Access::of("", Some(folder)).expect("they are there");
-    assert_eq!(admin::members(&of(&certificates), cluster.doors[0]).expect("it answers").list.len(), 3);
+    assert_eq!(admin::members(&of(&certificates), cluster.client_addresses[0]).expect("it answers").list.len(), 3);
     assert!(
-        admin::members(&of(&others), cluster.doors[0]).is_err() && admin::members(&admin::Access::default(), cluster.doors[0]).is_err()
+        admin::members(&of(&others), cluster.client_addresses[0]).is_err()
+            && admin::members(&admin::Access::default(), cluster.client_addresses[0]).is_err()
     );
 }
 
@@ -81,16 +87,16 @@ fn with_certificates_nobody_else_speaks_or_listens() {
 fn who_is_asked_to_end_hands_over() {
     let mut cluster = Cluster::with(3, Some(folder("signals")));
     let start = now();
-    assert!(Client::new(cluster.doors[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
-    let doors = cluster.doors.clone();
-    let history = under_load(&doors, start, || {
-        for (id, door) in doors.iter().enumerate() {
+    assert!(Client::new(cluster.client_addresses[2], start + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+    let client_addresses = cluster.client_addresses.clone();
+    let history = under_load(&client_addresses, start, || {
+        for (id, address) in client_addresses.iter().enumerate() {
             let begun = now();
             cluster.signal(id, "-TERM");
             assert!(cluster.replicas[id].wait().expect("it ends").success());
             let ended = begun.elapsed();
             cluster.replicas[id] = cluster.replica(id);
-            let answers = Client::new(*door, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
+            let answers = Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING"));
             assert!(answers.is_some(), "replica {id} answers again");
             println!("replica {id} ended after {} ms, and answered again after {} ms", ended.as_millis(), begun.elapsed().as_millis());
             std::thread::park_timeout(Duration::from_millis(100));

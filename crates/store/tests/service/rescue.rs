@@ -8,33 +8,35 @@ fn a_follower_that_is_behind_shows() {
     let mut cluster = Cluster::new(3);
     cluster.options = ["--compare", "1"].map(String::from).into();
     let mut cluster = cluster.started();
-    let (address, name) = (cluster.doors[0], format!("replica_slots_behind{{replica=\"{}\"}}", cluster.peers[2]));
-    assert!(cluster.doors.iter().all(|door| takes_part(*door)));
+    let (address, name) = (cluster.client_addresses[0], format!("replica_slots_behind{{replica=\"{}\"}}", cluster.peers[2]));
+    assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
     eventually("it has reported", || metric(address, &name) == Some(0));
     cluster.kill(2);
     (0..20).for_each(|_| assert_eq!(answer(address, "SET a b"), "+OK"));
     eventually("it is behind", || metric(address, &name) >= Some(20) && members(address).contains(" silent behind="));
     cluster.replicas[2] = cluster.replica(2);
     eventually("it has caught up", || members(address).matches(" behind=0").count() == 3);
-    eventually("its state is compared", || answer(address, "SET a b") == "+OK" && metric(cluster.doors[2], "verified_slot") > Some(20));
+    eventually("its state is compared", || {
+        answer(address, "SET a b") == "+OK" && metric(cluster.client_addresses[2], "verified_slot") > Some(20)
+    });
 }
 
 #[test]
 fn one_disk_of_three_is_enough_to_go_on() {
     let folder = folder("rescue");
     let mut cluster = Cluster::with(3, Some(folder.clone()));
-    let doors = cluster.doors.clone();
-    assert!(doors.iter().all(|door| takes_part(*door)));
+    let client_addresses = cluster.client_addresses.clone();
+    assert!(client_addresses.iter().all(|address| takes_part(*address)));
     // So the disk of replica 2 has a vote for each write, and for the last one nothing else.
     cluster.kill(1);
-    (1..=50).for_each(|count| assert_eq!(answer(doors[0], "INCR count"), format!(":{count}")));
+    (1..=50).for_each(|count| assert_eq!(answer(client_addresses[0], "INCR count"), format!(":{count}")));
     cluster.kill(0);
     for id in 0..2 {
         std::fs::remove_dir_all(folder.join(id.to_string())).expect("it was there");
         cluster.replicas[id] = cluster.replica(id);
     }
-    eventually("all are connected", || members(doors[2]).matches(" starting ").count() == 2);
-    assert!(doors.iter().all(|door| answer(*door, "GET /ready HTTP/1.1\r\n").contains("503")), "none can answer");
+    eventually("all are connected", || members(client_addresses[2]).matches(" starting ").count() == 2);
+    assert!(client_addresses.iter().all(|address| answer(*address, "GET /ready HTTP/1.1\r\n").contains("503")), "none can answer");
 
     let recover = |cluster: &Cluster, name: &str| {
         cluster.command(2, STORE).arg("--recover").arg(folder.join(name)).output().expect("it starts").status.code()
@@ -43,16 +45,16 @@ fn one_disk_of_three_is_enough_to_go_on() {
     (0..3).for_each(|id| cluster.kill(id));
     assert_eq!(["none", "0", "2"].map(|name| recover(&cluster, name)), [Some(2), Some(2), Some(0)]);
     cluster.replicas[2] = cluster.replica(2);
-    assert_eq!(answer(doors[2], "INCR count"), ":51");
+    assert_eq!(answer(client_addresses[2], "INCR count"), ":51");
     for id in 0..2 {
-        let options = format!("--join {} --peers {} --clients {} --storage", doors[2], cluster.peers[id], doors[id]);
+        let options = format!("--join {} --peers {} --clients {} --storage", client_addresses[2], cluster.peers[id], client_addresses[id]);
         cluster.replicas[id] = spawned(Command::new(STORE).args(options.split(' ')).arg(folder.join(format!("new {id}"))));
-        assert!(takes_part(doors[id]), "replica {id} has joined");
+        assert!(takes_part(client_addresses[id]), "replica {id} has joined");
     }
-    eventually("all know of three", || doors.iter().all(|door| metric(*door, "replicas") == Some(3)));
+    eventually("all know of three", || client_addresses.iter().all(|address| metric(*address, "replicas") == Some(3)));
     cluster.kill(2);
-    assert!(takes_part(doors[0]));
-    assert_eq!(answer(doors[0], "INCR count"), ":52");
+    assert!(takes_part(client_addresses[0]));
+    assert_eq!(answer(client_addresses[0], "INCR count"), ":52");
     cluster.replicas[2] = cluster.replica(2);
-    assert!(takes_part(doors[2]), "the recovered folder opens again");
+    assert!(takes_part(client_addresses[2]), "the recovered folder opens again");
 }

@@ -38,8 +38,8 @@ fn state(byte: u8, slot: u64) -> Vec<u8> {
 fn played() -> (Cluster, Vec<TcpStream>) {
     let mut cluster = Cluster::new(3);
     let listeners: Vec<TcpListener> = (0..2).map(|_| TcpListener::bind("127.0.0.1:0").expect("there are free ports")).collect();
-    for (door, listener) in cluster.doors[1..].iter_mut().zip(&listeners) {
-        *door = listener.local_addr().expect("it is bound");
+    for (address, listener) in cluster.client_addresses[1..].iter_mut().zip(&listeners) {
+        *address = listener.local_addr().expect("it is bound");
     }
     cluster.replicas.push(cluster.replica(0));
     let calls = listeners.iter().map(|listener| {
@@ -52,10 +52,10 @@ fn played() -> (Cluster, Vec<TcpStream>) {
 }
 
 /// How many slots it has applied, when that is as expected, or after a while.
-fn applied(door: SocketAddr, expected: u64, patience: Duration) -> String {
+fn applied(address: SocketAddr, expected: u64, patience: Duration) -> String {
     let until = now() + patience;
     loop {
-        let mut client = Client::new(door, now() + PATIENCE).expect("it lets clients in");
+        let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
         client.0.get_mut().write_all(b"GET /metrics HTTP/1.1\r\n\r\n").expect("it listens");
         let figure = |line: std::io::Result<String>| Some(line.ok()?.strip_prefix("heardof_slots_applied_total ")?.to_string());
         let applied = client.0.lines().find_map(figure).expect("a figure");
@@ -75,11 +75,11 @@ fn parts_of_two_senders_are_not_one_state() {
     };
     let half = one.len() / 2;
     say(&mut calls[0], OLD_PART, &[&part(&one, 0..half)]);
-    assert_eq!(applied(cluster.doors[0], 300, Duration::from_millis(200)), "0", "half of it");
+    assert_eq!(applied(cluster.client_addresses[0], 300, Duration::from_millis(200)), "0", "half of it");
     say(&mut calls[1], OLD_PART, &[&part(&other, half..other.len())]);
-    assert_eq!(applied(cluster.doors[0], 300, Duration::from_millis(200)), "0", "the other half is of another state");
+    assert_eq!(applied(cluster.client_addresses[0], 300, Duration::from_millis(200)), "0", "the other half is of another state");
     say(&mut calls[0], OLD_PART, &[&part(&one, half..one.len())]);
-    assert_eq!(applied(cluster.doors[0], 300, PATIENCE), "300", "the rest of the first");
+    assert_eq!(applied(cluster.client_addresses[0], 300, PATIENCE), "300", "the rest of the first");
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn a_snapshot_is_asked_for_in_parts_and_handed_on() {
     let until = now() + PATIENCE;
     // It has just started, and is told that the log is long.
     let (mut whom, mut asked) = (0, vec![]);
-    while applied(cluster.doors[0], 300, Duration::ZERO) != "300" {
+    while applied(cluster.client_addresses[0], 300, Duration::ZERO) != "300" {
         assert!(now() < until, "it takes the snapshot");
         whom = 1 - whom;
         let call = &mut calls[whom];
@@ -115,7 +115,7 @@ fn a_snapshot_is_asked_for_in_parts_and_handed_on() {
     assert!(asked.len() == 1 && asked[0] == (0..given.id().length), "each part is asked for once: {asked:?}");
 
     // Its own log begins where the snapshot ends. Whoever asks is offered one, however often.
-    let mut asker = TcpStream::connect(cluster.doors[0]).expect("it listens");
+    let mut asker = TcpStream::connect(cluster.client_addresses[0]).expect("it listens");
     asker.write_all(&[0]).expect("it is let in");
     let mut offers = vec![];
     while offers.len() < 50 {

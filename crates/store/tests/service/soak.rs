@@ -57,8 +57,8 @@ struct Reader {
     lines: usize,
 }
 
-fn connect(door: SocketAddr, k: usize) -> io::Result<(Sender, Reader)> {
-    let stream = TcpStream::connect(door)?;
+fn connect(address: SocketAddr, k: usize) -> io::Result<(Sender, Reader)> {
+    let stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
     let reader = Reader { stream: stream.try_clone()?, answer: vec![0; 64 * 1024], lines: 0 };
     Ok((Sender { stream, bits: k as u64 + 1, request: vec![] }, reader))
@@ -97,10 +97,10 @@ impl Reader {
 }
 
 /// Commands a second that the replicas take, if each connection asks again at once.
-fn peak(doors: &[SocketAddr], how_long: Duration) -> io::Result<f64> {
+fn peak(client_addresses: &[SocketAddr], how_long: Duration) -> io::Result<f64> {
     let end = now() + how_long;
     let work = |k: usize| {
-        let ((mut sender, mut reader), mut count) = (connect(doors[k % doors.len()], k)?, 0);
+        let ((mut sender, mut reader), mut count) = (connect(client_addresses[k % client_addresses.len()], k)?, 0);
         while now() < end {
             sender.send()?;
             reader.read()?;
@@ -155,7 +155,7 @@ fn had((worked, elsewhere): (f64, f64)) -> f64 {
 
 /// Sends so many commands a second until the end, if it has all of the processors, and as many less as it has less; what was seen every ten seconds.
 fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Point>> {
-    let (doors, folder) = (&cluster.doors, cluster.storage.as_ref().expect("they have disks"));
+    let (client_addresses, folder) = (&cluster.client_addresses, cluster.storage.as_ref().expect("they have disks"));
     let each = POINT.min(how_long / POINTS);
     let (start, times) = (now(), Mutex::new(vec![]));
     let end = start + how_long;
@@ -192,7 +192,7 @@ fn steady(cluster: &Cluster, rate: f64, how_long: Duration) -> io::Result<Vec<Po
     std::thread::scope(|scope| {
         let mut all = vec![];
         for k in 0..CONNECTIONS {
-            let ((sender, reader), send, read) = (connect(doors[k % doors.len()], k)?, &send, &read);
+            let ((sender, reader), send, read) = (connect(client_addresses[k % client_addresses.len()], k)?, &send, &read);
             let ((sent, received), first) = (channel(), start + Duration::from_secs_f64(every * k as f64 / CONNECTIONS as f64));
             all.extend([scope.spawn(move || send(sender, first, sent)), scope.spawn(move || read(reader, received))]);
         }
@@ -260,11 +260,11 @@ fn memory_and_disks_stay_what_they_are() {
     let (how_long, share) = (Duration::from_secs_f64(60.0 * given("SOAK", 0.05)), given("SHARE", 0.8));
     let folder = folder("soak");
     let cluster = Cluster::with(3, Some(folder.clone()));
-    for door in &cluster.doors {
-        assert!(Client::new(*door, now() + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
+    for address in &cluster.client_addresses {
+        assert!(Client::new(*address, now() + PATIENCE).and_then(|mut client| client.ask("PING")).is_some(), "it answers");
     }
     let before = processors();
-    let peak = peak(&cluster.doors, POINT.min(how_long / POINTS)).expect("they answer") / had(before);
+    let peak = peak(&cluster.client_addresses, POINT.min(how_long / POINTS)).expect("they answer") / had(before);
     println!("peak: {peak:.0} commands a second; now {:.0}", share * peak);
     let points = steady(&cluster, share * peak, how_long).expect("they answer");
     let title = format!("{:.0} commands a second, {:.0} % of the peak", share * peak, 100.0 * share);

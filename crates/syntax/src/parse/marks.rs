@@ -1,7 +1,7 @@
 //! The marks: what a function of a `#[spec]` or `#[problem]` block is.
 //!
 //! Worked example: `#[progress(stage = 1, before(Acknowledge))]` is
-//! `Kind::Progress { stage: 1, before: [Acknowledge] }`.
+//! `MarkKind::Progress { stage: 1, before: [Acknowledge] }`.
 
 use crate::errors::Errors;
 use quote::ToTokens;
@@ -11,7 +11,7 @@ use syn::{Attribute, Ident, LitInt, Meta, Path, Token, parenthesized};
 
 /// What a marked function is; rounds are kept as written, so that `rustc` can look them up.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum MarkKind {
     /// `#[initial]`
     Initial,
     /// `#[resilience]`
@@ -36,11 +36,11 @@ pub enum Kind {
     Progress(usize, Vec<Path>),
 }
 
-impl Kind {
+impl MarkKind {
     /// The rounds that the mark names.
     pub fn rounds(&self) -> &[Path] {
         match self {
-            Kind::Before(rounds) | Kind::Lemma(rounds) | Kind::Liveness(rounds, _) | Kind::Progress(_, rounds) => rounds,
+            MarkKind::Before(rounds) | MarkKind::Lemma(rounds) | MarkKind::Liveness(rounds, _) | MarkKind::Progress(_, rounds) => rounds,
             _ => &[],
         }
     }
@@ -51,7 +51,7 @@ pub struct Mark {
     /// Its name.
     pub name: Ident,
     /// What it says.
-    pub kind: Kind,
+    pub kind: MarkKind,
 }
 
 const MARKS: [&str; 9] = ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
@@ -156,7 +156,7 @@ impl Parse for Word {
 
 const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`, `lemma(rounds(A))`, `liveness(rounds(A), stage = 1)` and `progress(stage = 1, before(A))`";
 
-fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<Kind> {
+fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     let words = match &attr.meta {
         Meta::Path(_) => vec![],
         Meta::List(list) => list.parse_args_with(Punctuated::<Word, Token![,]>::parse_terminated)?.into_iter().collect(),
@@ -184,7 +184,7 @@ fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<Kind> {
     assemble(name, attr, words)
 }
 
-fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Kind> {
+fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<MarkKind> {
     let (mut always, mut rounds, mut stage) = (None, vec![], None);
     for word in words {
         match word {
@@ -200,20 +200,20 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Kin
                 "`always` and `before` in one mark\nhelp: `always` is before every round: delete the other",
             ));
         }
-        ("invariant", Some(_), _) => Kind::Always,
-        ("invariant", None, _) if rounds.is_empty() => Kind::Invariant,
-        ("invariant", None, _) => Kind::Before(rounds),
-        ("liveness", _, stage) => Kind::Liveness(rounds, stage),
-        ("progress", _, Some(stage)) => Kind::Progress(stage, rounds),
+        ("invariant", Some(_), _) => MarkKind::Always,
+        ("invariant", None, _) if rounds.is_empty() => MarkKind::Invariant,
+        ("invariant", None, _) => MarkKind::Before(rounds),
+        ("liveness", _, stage) => MarkKind::Liveness(rounds, stage),
+        ("progress", _, Some(stage)) => MarkKind::Progress(stage, rounds),
         ("progress", _, None) => {
             return Err(syn::Error::new_spanned(attr, "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`"));
         }
-        ("property", ..) => Kind::Property,
-        ("lemma", ..) => Kind::Lemma(rounds),
-        ("safety", ..) => Kind::Safety,
-        ("initial", ..) => Kind::Initial,
-        ("resilience", ..) => Kind::Resilience,
-        _ => Kind::Termination,
+        ("property", ..) => MarkKind::Property,
+        ("lemma", ..) => MarkKind::Lemma(rounds),
+        ("safety", ..) => MarkKind::Safety,
+        ("initial", ..) => MarkKind::Initial,
+        ("resilience", ..) => MarkKind::Resilience,
+        _ => MarkKind::Termination,
     })
 }
 
@@ -222,7 +222,7 @@ mod tests {
     use super::*;
     use syn::parse_quote;
 
-    fn mark(attr: Attribute) -> Result<Kind, String> {
+    fn mark(attr: Attribute) -> Result<MarkKind, String> {
         let mut errors = Errors::default();
         match take_mark(&mut vec![attr], &mut errors) {
             Taken::Mark(mark) => Ok(mark.kind),
@@ -234,17 +234,17 @@ mod tests {
     #[test]
     fn every_form_is_read() {
         let rounds = |names: &[&str]| names.iter().map(|n| syn::parse_str(n).expect("a path")).collect::<Vec<Path>>();
-        assert_eq!(mark(parse_quote!(#[property])), Ok(Kind::Property));
-        assert_eq!(mark(parse_quote!(#[lemma])), Ok(Kind::Lemma(vec![])));
-        assert_eq!(mark(parse_quote!(#[lemma(rounds(A, B))])), Ok(Kind::Lemma(rounds(&["A", "B"]))));
-        assert_eq!(mark(parse_quote!(#[invariant])), Ok(Kind::Invariant));
-        assert_eq!(mark(parse_quote!(#[invariant(always)])), Ok(Kind::Always));
-        assert_eq!(mark(parse_quote!(#[invariant(before(A, B<V>))])), Ok(Kind::Before(rounds(&["A", "B<V>"]))));
-        assert_eq!(mark(parse_quote!(#[progress(stage = 2)])), Ok(Kind::Progress(2, vec![])));
-        assert_eq!(mark(parse_quote!(#[progress(before(A), stage = 1)])), Ok(Kind::Progress(1, rounds(&["A"]))));
-        assert_eq!(mark(parse_quote!(#[liveness])), Ok(Kind::Liveness(vec![], None)));
-        assert_eq!(mark(parse_quote!(#[liveness(rounds(A), stage = 1)])), Ok(Kind::Liveness(rounds(&["A"]), Some(1))));
-        assert_eq!(mark(parse_quote!(#[termination])), Ok(Kind::Termination));
+        assert_eq!(mark(parse_quote!(#[property])), Ok(MarkKind::Property));
+        assert_eq!(mark(parse_quote!(#[lemma])), Ok(MarkKind::Lemma(vec![])));
+        assert_eq!(mark(parse_quote!(#[lemma(rounds(A, B))])), Ok(MarkKind::Lemma(rounds(&["A", "B"]))));
+        assert_eq!(mark(parse_quote!(#[invariant])), Ok(MarkKind::Invariant));
+        assert_eq!(mark(parse_quote!(#[invariant(always)])), Ok(MarkKind::Always));
+        assert_eq!(mark(parse_quote!(#[invariant(before(A, B<V>))])), Ok(MarkKind::Before(rounds(&["A", "B<V>"]))));
+        assert_eq!(mark(parse_quote!(#[progress(stage = 2)])), Ok(MarkKind::Progress(2, vec![])));
+        assert_eq!(mark(parse_quote!(#[progress(before(A), stage = 1)])), Ok(MarkKind::Progress(1, rounds(&["A"]))));
+        assert_eq!(mark(parse_quote!(#[liveness])), Ok(MarkKind::Liveness(vec![], None)));
+        assert_eq!(mark(parse_quote!(#[liveness(rounds(A), stage = 1)])), Ok(MarkKind::Liveness(rounds(&["A"]), Some(1))));
+        assert_eq!(mark(parse_quote!(#[termination])), Ok(MarkKind::Termination));
     }
 
     #[test]

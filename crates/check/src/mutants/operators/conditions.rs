@@ -3,11 +3,11 @@
 use super::super::surface::surface;
 use super::{Change, Role, Scope, ask, boxed, chained, change, has_let, is_statement, operands};
 use heardof_core::Sort;
-use heardof_core::ir::{Expr, Node, Op};
+use heardof_core::ir::{Expr, ExprNode, Op};
 
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
-        Node::Op(op, a, b) => {
+        ExprNode::Op(op, a, b) => {
             comparison(*op, a, b, scope, out);
             threshold(*op, a, b, out);
             connective(*op, a, b, out);
@@ -15,16 +15,16 @@ pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Cha
                 dropped_operands(e, *op, out);
             }
         }
-        Node::Nat(k) => literal(*k, out),
-        Node::If(c, a, b) => {
+        ExprNode::Nat(k) => literal(*k, out),
+        ExprNode::If(c, a, b) => {
             negated(c, a, b, out);
             branches(c, a, b, out);
         }
-        Node::Match(of, arms) => guards(of, arms, out),
-        Node::Not(inner) if role != Role::Body => {
+        ExprNode::Match(of, arms) => guards(of, arms, out),
+        ExprNode::Not(inner) if role != Role::Body => {
             out.push(change("not", "drop", "a negation is dropped", inner.node.clone()));
         }
-        Node::Method(name, of, args) => asked(name, of, args, role, out),
+        ExprNode::Method(name, of, args) => asked(name, of, args, role, out),
         _ => {}
     }
 }
@@ -43,20 +43,20 @@ fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
     };
     for other in others {
         let id = format!("{} to {}", op.symbol(), other.symbol());
-        let new = Node::Op(*other, Box::new(a.clone()), Box::new(b.clone()));
+        let new = ExprNode::Op(*other, Box::new(a.clone()), Box::new(b.clone()));
         out.push(change("compare", id, format!("`{}` becomes `{}`", op.symbol(), other.symbol()), new));
     }
-    let literal = matches!(b.node, Node::Nat(_));
+    let literal = matches!(b.node, ExprNode::Nat(_));
     if op == Op::Eq && counts && !literal {
-        let later = |e: &Expr| boxed(Node::Op(Op::Add, Box::new(e.clone()), boxed(Node::Nat(1))));
-        out.push(change("bound", "one more", "the bound is one larger", Node::Op(op, Box::new(a.clone()), later(b))));
-        out.push(change("bound", "one less", "the bound is one smaller", Node::Op(op, later(a), Box::new(b.clone()))));
+        let later = |e: &Expr| boxed(ExprNode::Op(Op::Add, Box::new(e.clone()), boxed(ExprNode::Nat(1))));
+        out.push(change("bound", "one more", "the bound is one larger", ExprNode::Op(op, Box::new(a.clone()), later(b))));
+        out.push(change("bound", "one less", "the bound is one smaller", ExprNode::Op(op, later(a), Box::new(b.clone()))));
         let own = [surface(a), surface(b)];
         for other in scope.candidates(&Sort::Nat) {
             let other = Expr::new(other);
             let name = surface(&other);
             if !own.contains(&name) {
-                let new = Node::Op(op, Box::new(a.clone()), Box::new(other));
+                let new = ExprNode::Op(op, Box::new(a.clone()), Box::new(other));
                 out.push(change("bound", format!("{} to {name}", own[1]), format!("`{name}` is the bound"), new));
             }
         }
@@ -66,8 +66,8 @@ fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
 /// A literal factor and the rest.
 fn factor(e: &Expr) -> (u64, &Expr) {
     match &e.node {
-        Node::Op(Op::Mul, k, x) => match k.node {
-            Node::Nat(k) => (k, x),
+        ExprNode::Op(Op::Mul, k, x) => match k.node {
+            ExprNode::Nat(k) => (k, x),
             _ => (1, e),
         },
         _ => (1, e),
@@ -87,11 +87,11 @@ fn threshold(op: Op, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     }
     let times = |k: u64, e: &Expr| match k {
         1 => Box::new(e.clone()),
-        k => boxed(Node::Op(Op::Mul, boxed(Node::Nat(k)), Box::new(e.clone()))),
+        k => boxed(ExprNode::Op(Op::Mul, boxed(ExprNode::Nat(k)), Box::new(e.clone()))),
     };
-    let new = Node::Op(op, times(other_k, x), times(other_m, y));
+    let new = ExprNode::Op(op, times(other_k, x), times(other_m, y));
     out.push(change("threshold", id, format!("the threshold goes from {id}"), new));
-    let all = Node::Op(Op::Ge, Box::new(x.clone()), Box::new(y.clone()));
+    let all = ExprNode::Op(Op::Ge, Box::new(x.clone()), Box::new(y.clone()));
     let from = id.split(' ').next().unwrap_or(id);
     out.push(change("threshold", format!("{from} to all"), "the threshold asks for all", all));
 }
@@ -100,7 +100,7 @@ fn literal(k: u64, out: &mut Vec<Change>) {
     // 3 to 4 makes more than two thirds more than a half, which `threshold` does already.
     let others = [k.checked_sub(1), if k < 3 { Some(k + 1) } else { None }];
     for other in others.into_iter().flatten() {
-        out.push(change("constant", format!("{k} to {other}"), format!("the constant {k} becomes {other}"), Node::Nat(other)));
+        out.push(change("constant", format!("{k} to {other}"), format!("the constant {k} becomes {other}"), ExprNode::Nat(other)));
     }
 }
 
@@ -111,7 +111,7 @@ fn connective(op: Op, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
         _ => return,
     };
     let id = format!("{} to {}", op.symbol(), other.symbol());
-    let new = Node::Op(other, Box::new(a.clone()), Box::new(b.clone()));
+    let new = ExprNode::Op(other, Box::new(a.clone()), Box::new(b.clone()));
     out.push(change("connective", id, format!("`{}` becomes `{}`", op.symbol(), other.symbol()), new));
 }
 
@@ -125,7 +125,7 @@ fn dropped_operands(e: &Expr, op: Op, out: &mut Vec<Change>) {
     operands(e, op, &mut parts);
     for (k, part) in parts.iter().enumerate() {
         // A `let` binds names that what follows needs.
-        if matches!(part.node, Node::LetCond(..)) {
+        if matches!(part.node, ExprNode::LetCond(..)) {
             continue;
         }
         let rest = parts.iter().enumerate().filter(|(j, _)| *j != k).map(|(_, p)| (*p).clone());
@@ -139,17 +139,17 @@ fn dropped_operands(e: &Expr, op: Op, out: &mut Vec<Change>) {
 fn negated(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     let mut parts = vec![];
     operands(c, Op::And, &mut parts);
-    let plain = parts.iter().take_while(|p| !matches!(p.node, Node::LetCond(..))).count();
+    let plain = parts.iter().take_while(|p| !matches!(p.node, ExprNode::LetCond(..))).count();
     let Some(tested) = chained(parts[..plain].iter().map(|p| (*p).clone()), Op::And) else { return };
     let negation = match tested.node {
         // `compare` and `not` do these.
-        Node::Op(Op::Eq | Op::Ne, ..) | Node::Not(_) => return,
-        node => Expr { at: tested.at, node: Node::Not(boxed(node)) },
+        ExprNode::Op(Op::Eq | Op::Ne, ..) | ExprNode::Not(_) => return,
+        node => Expr { at: tested.at, node: ExprNode::Not(boxed(node)) },
     };
     let shown = (surface(c), surface(&negation));
     let whole = chained(std::iter::once(negation).chain(parts[plain..].iter().map(|p| (*p).clone())), Op::And);
     if let Some(whole) = whole {
-        let new = Node::If(Box::new(whole), Box::new(a.clone()), Box::new(b.clone()));
+        let new = ExprNode::If(Box::new(whole), Box::new(a.clone()), Box::new(b.clone()));
         out.push(Change { shown: Some(shown), ..change("condition", "negate", "the condition is negated", new) });
     }
 }
@@ -159,11 +159,11 @@ fn branches(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     if !has_let(c) {
         out.push(change("branch", "always", "the condition is taken to hold", a.node.clone()));
     }
-    if !matches!(a.node, Node::Set(..)) {
+    if !matches!(a.node, ExprNode::Set(..)) {
         out.push(change("branch", "never", "the condition is taken not to hold", b.node.clone()));
     }
-    if is_statement(a) && !matches!(b.node, Node::Unit | Node::Set(..)) {
-        let new = Node::If(Box::new(c.clone()), Box::new(a.clone()), boxed(Node::Unit));
+    if is_statement(a) && !matches!(b.node, ExprNode::Unit | ExprNode::Set(..)) {
+        let new = ExprNode::If(Box::new(c.clone()), Box::new(a.clone()), boxed(ExprNode::Unit));
         out.push(change("else", "drop", "what is done otherwise is dropped", new));
     }
 }
@@ -174,9 +174,9 @@ fn guards(of: &Expr, arms: &[heardof_core::ir::Arm], out: &mut Vec<Change>) {
         let with = |guard: Option<Expr>| {
             let mut arms = arms.to_vec();
             arms[k].guard = guard;
-            Node::Match(Box::new(of.clone()), arms)
+            ExprNode::Match(Box::new(of.clone()), arms)
         };
-        let negation = Expr { at: guard.at, node: Node::Not(Box::new(guard.clone())) };
+        let negation = Expr { at: guard.at, node: ExprNode::Not(Box::new(guard.clone())) };
         out.push(change("guard", format!("drop {}", k + 1), "the guard of an arm is dropped", with(None)));
         out.push(change("guard", format!("negate {}", k + 1), "the guard of an arm is negated", with(Some(negation))));
     }
@@ -184,7 +184,7 @@ fn guards(of: &Expr, arms: &[heardof_core::ir::Arm], out: &mut Vec<Change>) {
 
 /// Questions with a yes or no.
 fn asked(name: &str, of: &Expr, args: &[Expr], role: Role, out: &mut Vec<Change>) {
-    let question = |name: &str| Node::Method(name.to_string(), Box::new(of.clone()), vec![]);
+    let question = |name: &str| ExprNode::Method(name.to_string(), Box::new(of.clone()), vec![]);
     match (name, args) {
         ("is_some", []) => out.push(change("option", "is_some to is_none", "a value becomes no value", question("is_none"))),
         ("is_none", []) => out.push(change("option", "is_none to is_some", "no value becomes a value", question("is_some"))),
@@ -193,12 +193,12 @@ fn asked(name: &str, of: &Expr, args: &[Expr], role: Role, out: &mut Vec<Change>
             // `true && c` is `c` and `false || c` is `c`: the chain does that by dropping the operand.
             let neutral = [(Role::Link(Op::And), true), (Role::Link(Op::Or), false)];
             for b in [true, false].into_iter().filter(|b| !neutral.contains(&(role, *b))) {
-                out.push(change("assume", format!("{name} {b}"), format!("`{name}()` is taken to be {b}"), Node::Bool(b)));
+                out.push(change("assume", format!("{name} {b}"), format!("`{name}()` is taken to be {b}"), ExprNode::Bool(b)));
             }
         }
         ("coordinator", []) => {
             // Everybody its own coordinator: only a context knows `id`.
-            if let Node::Var(ctx) = &of.node {
+            if let ExprNode::Var(ctx) = &of.node {
                 out.push(change("coordinator", "to id", "everybody takes itself for the coordinator", ask(ctx, "id", vec![])));
             }
         }

@@ -1,15 +1,15 @@
 //! What a mailbox is asked.
 
 use super::{Change, Scope, ask, boxed, change};
-use heardof_core::ir::{Expr, Lambda, Node, Pat};
+use heardof_core::ir::{Expr, ExprNode, Lambda, Pat};
 
 pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    let Node::Method(name, of, args) = &e.node else { return };
+    let ExprNode::Method(name, of, args) = &e.node else { return };
     let Some(mailbox) = scope.mailbox().filter(|_| Scope::is(of, scope.mailbox())) else { return };
     let plain = |name: &str| ask(mailbox, name, vec![]);
     let same = |name: &str| ask(mailbox, name, args.clone());
-    let second = || ask(mailbox, "ranked", vec![Expr::new(Node::Nat(1))]);
-    let mut to = |other: &str, words: &str, new: Node| out.push(change("mailbox", format!("{name} to {other}"), words, new));
+    let second = || ask(mailbox, "ranked", vec![Expr::new(ExprNode::Nat(1))]);
+    let mut to = |other: &str, words: &str, new: ExprNode| out.push(change("mailbox", format!("{name} to {other}"), words, new));
     match name.as_str() {
         "min" => {
             to("max", "the largest instead of the smallest", plain("max"));
@@ -34,8 +34,8 @@ pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
         to("its own", "the process looks at its own message only", ask(mailbox, "from", vec![own]));
     }
     if let Some(message) = scope.message().filter(|_| chooses) {
-        let body = boxed(Node::Bool(true));
+        let body = boxed(ExprNode::Bool(true));
         let anything = Lambda { params: vec![(Pat::Wild, None)], body, sorts: vec![message.clone()] };
-        to("any message", "any message received will do", ask(mailbox, "pick", vec![Expr::new(Node::Lambda(anything))]));
+        to("any message", "any message received will do", ask(mailbox, "pick", vec![Expr::new(ExprNode::Lambda(anything))]));
     }
 }

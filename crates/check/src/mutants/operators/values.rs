@@ -3,18 +3,18 @@
 use super::super::surface::surface;
 use super::{Change, Role, Scope, boxed, change};
 use heardof_core::Sort;
-use heardof_core::ir::{Expr, Node};
+use heardof_core::ir::{Expr, ExprNode};
 
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
-        Node::Bool(b) => {
-            out.push(change("truth", format!("{b} to {}", !b), format!("`{b}` becomes `{}`", !b), Node::Bool(!b)));
+        ExprNode::Bool(b) => {
+            out.push(change("truth", format!("{b} to {}", !b), format!("`{b}` becomes `{}`", !b), ExprNode::Bool(!b)));
         }
-        Node::Variant(name, fields) if name == "Some" && fields.len() == 1 => {
-            out.push(change("option", "Some to None", "no value in place of a value", Node::Variant("None".into(), vec![])));
+        ExprNode::Variant(name, fields) if name == "Some" && fields.len() == 1 => {
+            out.push(change("option", "Some to None", "no value in place of a value", ExprNode::Variant("None".into(), vec![])));
         }
-        Node::Struct(name, fields, base) => started(name, fields, base.as_deref(), scope, out),
-        Node::Set(place, value) => assigned(place, value, scope, out),
+        ExprNode::Struct(name, fields, base) => started(name, fields, base.as_deref(), scope, out),
+        ExprNode::Set(place, value) => assigned(place, value, scope, out),
         _ => {}
     }
     if role == Role::Value {
@@ -25,8 +25,8 @@ pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Cha
 /// `e` as another expression of the same sort.
 fn operand(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let named = match &e.node {
-        Node::Var(_) => true,
-        Node::Field(of, _) => Scope::is(of, scope.process()),
+        ExprNode::Var(_) => true,
+        ExprNode::Field(of, _) => Scope::is(of, scope.process()),
         _ => false,
     };
     let Some(sort) = scope.sort(e).filter(|s| named && *s != Sort::Unit) else { return };
@@ -39,20 +39,21 @@ fn operand(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
 }
 
 /// Equal but for the places in the file.
-fn same(a: &Node, b: &Node) -> bool {
-    let plain = |node: &Node| surface(&Expr::new(node.clone()));
+fn same(a: &ExprNode, b: &ExprNode) -> bool {
+    let plain = |node: &ExprNode| surface(&Expr::new(node.clone()));
     plain(a) == plain(b)
 }
 
 /// The whole right side of an assignment: a variable or field, or `Some(..)`, as another value of its sort.
 fn assigned(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let Some(sort) = scope.sort(place) else { return };
-    let replaced = matches!(&value.node, Node::Var(_) | Node::Field(..)) || matches!(&value.node, Node::Variant(name, _) if name == "Some");
+    let replaced = matches!(&value.node, ExprNode::Var(_) | ExprNode::Field(..))
+        || matches!(&value.node, ExprNode::Variant(name, _) if name == "Some");
     for other in scope.candidates(&sort).into_iter().filter(|_| replaced) {
         // `p.x = p.x` is the assignment dropped.
         if !same(&other, &place.node) && !same(&other, &value.node) {
             let (from, to) = (surface(value), surface(&Expr::new(other.clone())));
-            let new = Node::Set(Box::new(place.clone()), boxed(other));
+            let new = ExprNode::Set(Box::new(place.clone()), boxed(other));
             out.push(change("operand", format!("{from} to {to}"), format!("`{to}` stands for `{from}`"), new));
         }
     }
@@ -66,15 +67,15 @@ fn started(name: &str, fields: &[(String, Expr)], base: Option<&Expr>, scope: &S
     }
     for (k, (field, value)) in fields.iter().enumerate() {
         let sort = sorts.iter().find(|(n, _)| n == field).map(|(_, s)| s);
-        let (Node::Variant(none, _), Some(Sort::Option(inner))) = (&value.node, sort) else { continue };
+        let (ExprNode::Variant(none, _), Some(Sort::Option(inner))) = (&value.node, sort) else { continue };
         if none != "None" {
             continue;
         }
         for other in scope.candidates(inner) {
             let to = surface(&Expr::new(other.clone()));
             let mut fields = fields.to_vec();
-            fields[k].1.node = Node::Variant("Some".into(), vec![("0".into(), Expr::new(other))]);
-            let new = Node::Struct(name.to_string(), fields, base.cloned().map(Box::new));
+            fields[k].1.node = ExprNode::Variant("Some".into(), vec![("0".into(), Expr::new(other))]);
+            let new = ExprNode::Struct(name.to_string(), fields, base.cloned().map(Box::new));
             out.push(change("start", format!("{field} with {to}"), format!("`{field}` starts as `Some({to})`"), new));
         }
     }

@@ -7,7 +7,7 @@
 //! and the result is `|mb_p| > 2n/3`.
 
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
-use crate::ir::{Algorithm, Expr, Node, Op, Pat};
+use crate::ir::{Algorithm, Expr, ExprNode, Op, Pat};
 
 /// How strongly a formula binds, weakest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -93,12 +93,12 @@ impl<'a> Notation<'a> {
 
     pub(super) fn meaning(&self, e: &Expr) -> Option<Meaning> {
         match &e.node {
-            Node::Var(name) => self.scope.iter().rev().find(|(n, _)| n == name).map(|(_, m)| m.clone()),
-            Node::Index(s, i) => match self.meaning(s) {
+            ExprNode::Var(name) => self.scope.iter().rev().find(|(n, _)| n == name).map(|(_, m)| m.clone()),
+            ExprNode::Index(s, i) => match self.meaning(s) {
                 Some(Meaning::System(mark)) => Some(Meaning::State(mark, self.at(i, Level::Atom).flat())),
                 _ => None,
             },
-            Node::Method(name, s, args) => match (name.as_str(), self.meaning(s)?, args.as_slice()) {
+            ExprNode::Method(name, s, args) => match (name.as_str(), self.meaning(s)?, args.as_slice()) {
                 ("initially", Meaning::System(_), [i]) => Some(Meaning::State("⁰", self.at(i, Level::Atom).flat())),
                 ("parameters", Meaning::System(_) | Meaning::Heard(_) | Meaning::Context, []) => Some(Meaning::Parameters),
                 _ => None,
@@ -122,56 +122,56 @@ impl<'a> Notation<'a> {
             return (Level::Relation, group(vec![a, Doc::Line, text(format!("{operator} ")), b]));
         }
         match &e.node {
-            Node::Nat(k) => atom(k.to_string()),
-            Node::Bool(b) => atom(b.to_string()),
-            Node::Unit => atom("⟨⟩"),
-            Node::Var(name) => match self.meaning(e) {
+            ExprNode::Nat(k) => atom(k.to_string()),
+            ExprNode::Bool(b) => atom(b.to_string()),
+            ExprNode::Unit => atom("⟨⟩"),
+            ExprNode::Var(name) => match self.meaning(e) {
                 Some(Meaning::Term(s)) => atom(s),
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 Some(Meaning::Message(parts)) => atom(format!("⟨{}⟩", parts.join(", "))),
                 Some(Meaning::Mailbox) => atom("mb_p"),
                 _ => atom(symbol(name)),
             },
-            Node::Field(of, name) => self.field(of, name),
-            Node::Index(..) => match self.meaning(e) {
+            ExprNode::Field(of, name) => self.field(of, name),
+            ExprNode::Index(..) => match self.meaning(e) {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 _ => applied("state", e.children().into_iter().map(|c| self.at(c, Level::Any)).collect()),
             },
-            Node::Call(name, args) => self.call(name, args),
-            Node::Method(name, of, args) => self.method(name, of, args),
-            Node::Op(Op::And, ..) => self.chain(e, Op::And, Level::And, "∧"),
-            Node::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
-            Node::Op(op, a, b) => self.arithmetic(*op, a, b),
-            Node::Not(inner) => match self.relation(inner).map(|(a, op, b)| (a, negated(op), b)) {
+            ExprNode::Call(name, args) => self.call(name, args),
+            ExprNode::Method(name, of, args) => self.method(name, of, args),
+            ExprNode::Op(Op::And, ..) => self.chain(e, Op::And, Level::And, "∧"),
+            ExprNode::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
+            ExprNode::Op(op, a, b) => self.arithmetic(*op, a, b),
+            ExprNode::Not(inner) => match self.relation(inner).map(|(a, op, b)| (a, negated(op), b)) {
                 Some((a, Some(op), b)) => (Level::Relation, group(vec![a, Doc::Line, text(format!("{op} ")), b])),
                 _ => (Level::Relation, cat([text("¬"), self.at(inner, Level::Atom)])),
             },
-            Node::Lambda(l) => {
+            ExprNode::Lambda(l) => {
                 let params: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
                 (Level::Any, cat([text(format!("{} ↦ ", params.join(", "))), self.shadowed(l).at(&l.body, Level::Any)]))
             }
-            Node::Struct(name, fields, _) => {
+            ExprNode::Struct(name, fields, _) => {
                 let fields = fields.iter().map(|(f, e)| cat([text(format!("{f}: ")), self.at(e, Level::Any)])).collect();
                 (Level::Atom, group(vec![text(format!("{name}{{")), separated(fields, ","), text("}")]))
             }
-            Node::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
+            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
                 ("None", _) => atom("⊥"),
                 // `Some(None)` is not `None`: the one place where the wrapper must be seen.
-                ("Some", [(_, e)]) if !matches!(&e.node, Node::Variant(n, _) if n == "None" || n == "Some") => self.formula(e),
+                ("Some", [(_, e)]) if !matches!(&e.node, ExprNode::Variant(n, _) if n == "None" || n == "Some") => self.formula(e),
                 (_, []) => atom(name.rsplit("::").next().unwrap_or(name)),
                 _ => applied(name.rsplit("::").next().unwrap_or(name), fields.iter().map(|(_, e)| self.at(e, Level::Any)).collect()),
             },
-            Node::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
-            Node::If(..) => {
+            ExprNode::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
+            ExprNode::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
                 by_cases(cases)
             }
-            Node::LetCond(..) => (Level::And, self.condition(e).0),
-            Node::Match(of, arms) => by_cases(self.arms(of, arms)),
-            Node::Block(es) => self.block(es),
-            Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
-            Node::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),
+            ExprNode::LetCond(..) => (Level::And, self.condition(e).0),
+            ExprNode::Match(of, arms) => by_cases(self.arms(of, arms)),
+            ExprNode::Block(es) => self.block(es),
+            ExprNode::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
+            ExprNode::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),
         }
     }
 
@@ -181,7 +181,7 @@ impl<'a> Notation<'a> {
         let mut parts = vec![];
         for (k, e) in es.iter().enumerate() {
             match &e.node {
-                Node::Let(Pat::Bind(name), value) => {
+                ExprNode::Let(Pat::Bind(name), value) => {
                     let value = inner.at(value, Level::Atom).flat();
                     inner.scope.push((name.clone(), Meaning::Term(value)));
                 }
@@ -202,7 +202,7 @@ impl<'a> Notation<'a> {
     }
 
     fn arithmetic(&self, op: Op, a: &Expr, b: &Expr) -> Formula {
-        if let (Op::Mul, Node::Nat(k)) = (op, &a.node) {
+        if let (Op::Mul, ExprNode::Nat(k)) = (op, &a.node) {
             return (Level::Product, text(times(*k, &self.at(b, Level::Atom).flat())));
         }
         let (level, sign, right) = match op {
@@ -240,8 +240,8 @@ impl<'a> Notation<'a> {
     pub(super) fn relation(&self, e: &Expr) -> Option<Relation> {
         let term = |e: &Expr| self.at(e, Level::Sum);
         match &e.node {
-            Node::Op(op, a, b) => self.comparison(*op, a, b),
-            Node::Method(name, of, args) => Some(match (name.as_str(), args.as_slice()) {
+            ExprNode::Op(op, a, b) => self.comparison(*op, a, b),
+            ExprNode::Method(name, of, args) => Some(match (name.as_str(), args.as_slice()) {
                 ("is_some" | "is_none", []) => {
                     let heard = self.sender(of);
                     match (name.as_str(), heard) {
@@ -268,7 +268,7 @@ impl<'a> Notation<'a> {
     /// `q` for `mailbox.from(q)`.
     fn sender(&self, e: &Expr) -> Option<Doc> {
         match &e.node {
-            Node::Method(name, of, args) if name == "from" && self.meaning(of) == Some(Meaning::Mailbox) => {
+            ExprNode::Method(name, of, args) if name == "from" && self.meaning(of) == Some(Meaning::Mailbox) => {
                 Some(self.at(args.first()?, Level::Sum))
             }
             _ => None,
@@ -296,12 +296,12 @@ impl<'a> Notation<'a> {
         if is_round(a) {
             // Rounds are numbered from 1 in the papers, from 0 in the text.
             let later = match &b.node {
-                Node::Nat(k) => text((k + 1).to_string()),
+                ExprNode::Nat(k) => text((k + 1).to_string()),
                 _ => cat([self.at(b, Level::Sum), text(" + 1")]),
             };
             return Some((text("r"), sign, later));
         }
-        if let Node::Op(Op::Add, x, t) = &a.node
+        if let ExprNode::Op(Op::Add, x, t) = &a.node
             && is_cardinality(x)
             && !is_cardinality(t)
         {
@@ -329,7 +329,7 @@ fn by_cases(cases: Vec<Case<'_, '_>>) -> Formula {
 /// The operands of a chain of one connective, left to right.
 pub(super) fn operands<'e>(e: &'e Expr, op: Op, out: &mut Vec<&'e Expr>) {
     match &e.node {
-        Node::Op(found, a, b) if *found == op => {
+        ExprNode::Op(found, a, b) if *found == op => {
             operands(a, op, out);
             operands(b, op, out);
         }
@@ -349,9 +349,9 @@ fn times(k: u64, of: &str) -> String {
 /// The literal factor and the rest: `2 * n` is (2, n).
 fn factor(e: &Expr) -> (u64, &Expr) {
     match &e.node {
-        Node::Op(Op::Mul, k, x) => match (&k.node, &x.node) {
-            (Node::Nat(k), _) => (*k, x),
-            (_, Node::Nat(m)) => (*m, k),
+        ExprNode::Op(Op::Mul, k, x) => match (&k.node, &x.node) {
+            (ExprNode::Nat(k), _) => (*k, x),
+            (_, ExprNode::Nat(m)) => (*m, k),
             _ => (1, e),
         },
         _ => (1, e),
@@ -359,11 +359,11 @@ fn factor(e: &Expr) -> (u64, &Expr) {
 }
 
 fn is_round(e: &Expr) -> bool {
-    matches!(&e.node, Node::Method(name, _, args) if name == "round" && args.is_empty())
+    matches!(&e.node, ExprNode::Method(name, _, args) if name == "round" && args.is_empty())
 }
 
 fn is_cardinality(e: &Expr) -> bool {
-    matches!(&e.node, Node::Method(name, ..) if matches!(name.as_str(), "len" | "count" | "min_len"))
+    matches!(&e.node, ExprNode::Method(name, ..) if matches!(name.as_str(), "len" | "count" | "min_len"))
 }
 
 /// `head: body`, broken behind the colon.

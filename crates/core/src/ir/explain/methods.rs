@@ -2,7 +2,7 @@
 
 use super::formula::{Formula, Level, Meaning, Notation, applied, atom, bound, pattern, quantifier};
 use super::layout::{Doc, cat, enclosed, group, text};
-use crate::ir::{Expr, Lambda, Node};
+use crate::ir::{Expr, ExprNode, Lambda};
 
 /// Bodies of at most so many nodes are printed where they are called; larger ones are defined once.
 const INLINE: usize = 6;
@@ -10,7 +10,7 @@ const INLINE: usize = 6;
 /// A quantifier directly inside a quantifier stays on its line: `∃v: ∃t ≤ φ:`.
 fn leads_to_quantifier(l: &Lambda) -> bool {
     match &l.body.node {
-        Node::Method(name, ..) => name.starts_with("forall") || name.starts_with("exists"),
+        ExprNode::Method(name, ..) => name.starts_with("forall") || name.starts_with("exists"),
         _ => false,
     }
 }
@@ -23,14 +23,14 @@ fn comprehension(of: impl Into<String>, such: Doc) -> Doc {
 /// The value of `Some(value)`.
 fn some(e: &Expr) -> Option<&Expr> {
     match &e.node {
-        Node::Variant(name, fields) if name == "Some" => fields.first().map(|(_, value)| value),
+        ExprNode::Variant(name, fields) if name == "Some" => fields.first().map(|(_, value)| value),
         _ => None,
     }
 }
 
 fn closure(args: &[Expr], k: usize) -> Option<&Lambda> {
     match &args.get(k)?.node {
-        Node::Lambda(l) => Some(l),
+        ExprNode::Lambda(l) => Some(l),
         _ => None,
     }
 }
@@ -151,7 +151,7 @@ impl Notation<'_> {
                 let inner = self.shadowed(l);
                 let flat = |e: &Expr| inner.at(e, Level::Sum).flat();
                 let set = match &l.body.node {
-                    Node::If(c, a, b) if some(a).is_some() && matches!(&b.node, Node::Variant(name, _) if name == "None") => {
+                    ExprNode::If(c, a, b) if some(a).is_some() && matches!(&b.node, ExprNode::Variant(name, _) if name == "None") => {
                         comprehension(flat(some(a)?), inner.at(c, Level::Any))
                     }
                     _ => match some(&l.body) {

@@ -10,15 +10,15 @@
 use super::formula::{Case, Level, Meaning, Notation, bound, operands, pattern};
 use super::layout::{Doc, cat, group, infix, separated, text, words};
 use super::{INDENT, WIDTH};
-use crate::ir::{Arm, Expr, Function, Lambda, Node, Op, Pat};
+use crate::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat};
 
 /// Lines of text, each no wider than [`WIDTH`] where it can be broken.
 #[derive(Default)]
-pub(super) struct Page {
+pub(super) struct Listing {
     pub(super) out: String,
 }
 
-impl Page {
+impl Listing {
     pub(super) fn line(&mut self, indent: usize, doc: Doc) {
         self.out.push_str(&Doc::Group(Box::new(doc)).lines(indent * INDENT, WIDTH));
         self.out.push('\n');
@@ -89,7 +89,7 @@ impl<'a> Notation<'a> {
         let (mut inner, mut conditions) = (self.clone(), vec![]);
         for part in parts {
             match &part.node {
-                Node::LetCond(p, of) => {
+                ExprNode::LetCond(p, of) => {
                     let (condition, names) = inner.let_condition(p, of);
                     conditions.extend(condition);
                     inner.scope.extend(names);
@@ -102,7 +102,7 @@ impl<'a> Notation<'a> {
 
     /// `let p = of` as a condition. What is asked of a mailbox is said in words.
     fn let_condition(&self, p: &Pat, of: &Expr) -> (Vec<Doc>, Names) {
-        if let (Pat::Variant(some, fields), Node::Method(name, mailbox, args)) = (p, &of.node)
+        if let (Pat::Variant(some, fields), ExprNode::Method(name, mailbox, args)) = (p, &of.node)
             && let ("Some", [(_, p)]) = (some.as_str(), fields.as_slice())
             && self.meaning(mailbox) == Some(Meaning::Mailbox)
             && let Some(found) = self.received(p, name, args)
@@ -147,7 +147,7 @@ impl<'a> Notation<'a> {
             ("min" | "max", []) => Some(said(format!("{shown} is the {extreme} value received"), p)),
             ("most_often" | "most_often_largest", []) => Some(said(format!("{shown} is the {extreme} value"), p)),
             ("pick" | "max_by_key" | "min_by_key", [key]) => {
-                let Node::Lambda(l) = &key.node else { return None };
+                let ExprNode::Lambda(l) = &key.node else { return None };
                 let (shown, mut names) = self.chosen(p, l)?;
                 let key = self.with(names.clone()).at(&l.body, Level::Any).flat();
                 let what = match (name, key.as_str()) {
@@ -204,7 +204,7 @@ impl<'a> Notation<'a> {
         let value = self.at(of, Level::Sum).flat();
         let case = |arm: &'e Arm| {
             let (conditions, names) = match (&of.node, &arm.pat) {
-                (Node::Tuple(es), Pat::Tuple(ps)) if es.len() == ps.len() => {
+                (ExprNode::Tuple(es), Pat::Tuple(ps)) if es.len() == ps.len() => {
                     let mut found = (vec![], vec![]);
                     es.iter().zip(ps).for_each(|(e, p)| self.matches(p, &self.at(e, Level::Sum).flat(), &mut found));
                     found
@@ -222,7 +222,7 @@ impl<'a> Notation<'a> {
     /// The cases of an `if`, with those of `else if` behind it.
     pub(super) fn branches<'e>(&self, e: &'e Expr, out: &mut Vec<Case<'a, 'e>>) {
         match &e.node {
-            Node::If(c, a, b) => {
+            ExprNode::If(c, a, b) => {
                 let (condition, inner) = self.condition(c);
                 out.push((Some(condition), inner, a));
                 self.branches(b, out);
@@ -232,34 +232,36 @@ impl<'a> Notation<'a> {
     }
 
     /// Prints a statement of `init` or `update`.
-    pub(super) fn statement(&mut self, page: &mut Page, indent: usize, e: &Expr) {
+    pub(super) fn statement(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
         match &e.node {
-            Node::Unit => {}
-            Node::Block(es) => {
+            ExprNode::Unit => {}
+            ExprNode::Block(es) => {
                 let scope = self.scope.len();
-                es.iter().for_each(|e| self.statement(page, indent, e));
+                es.iter().for_each(|e| self.statement(listing, indent, e));
                 self.scope.truncate(scope);
             }
-            Node::If(..) => {
+            ExprNode::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
-                print_cases(page, indent, cases, &|page, indent, inner, body| inner.statement(page, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
             }
-            Node::Match(of, arms) => {
+            ExprNode::Match(of, arms) => {
                 let cases = self.arms(of, arms);
-                print_cases(page, indent, cases, &|page, indent, inner, body| inner.statement(page, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
             }
-            Node::Let(p, value) => {
-                page.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
+            ExprNode::Let(p, value) => {
+                listing.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
                 let mut names = vec![];
                 bound(p, &mut names);
                 self.scope.extend(names.into_iter().map(|n| (n.clone(), Meaning::Term(n))));
             }
-            Node::Set(place, value) => page.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)])),
-            Node::Method(name, of, args) if name == "insert" || name == "remove" => {
+            ExprNode::Set(place, value) => {
+                listing.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)]))
+            }
+            ExprNode::Method(name, of, args) if name == "insert" || name == "remove" => {
                 let place = self.at(of, Level::Sum).flat();
                 let args: Vec<String> = args.iter().map(|e| self.at(e, Level::Any).flat()).collect();
-                page.line(
+                listing.line(
                     indent,
                     text(match (name.as_str(), args.as_slice()) {
                         ("insert", [k, v]) => format!("{place}({k}) := {v}"),
@@ -268,42 +270,42 @@ impl<'a> Notation<'a> {
                     }),
                 );
             }
-            Node::Struct(_, fields, _) => {
+            ExprNode::Struct(_, fields, _) => {
                 for (name, value) in fields {
-                    page.line(indent, cat([text(format!("{}_p := ", super::formula::symbol(name))), self.at(value, Level::Any)]));
+                    listing.line(indent, cat([text(format!("{}_p := ", super::formula::symbol(name))), self.at(value, Level::Any)]));
                 }
             }
-            _ => page.line(indent, self.at(e, Level::Any)),
+            _ => listing.line(indent, self.at(e, Level::Any)),
         }
     }
 
     /// Prints what is sent. Sending nothing is not printed, as in the papers.
-    pub(super) fn sending(&mut self, page: &mut Page, indent: usize, e: &Expr) {
+    pub(super) fn sending(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
         match &e.node {
-            Node::If(..) => {
+            ExprNode::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
-                print_cases(page, indent, without_silence(cases), &|page, indent, inner, body| inner.sending(page, indent, body));
+                print_cases(listing, indent, without_silence(cases), &|listing, indent, inner, body| inner.sending(listing, indent, body));
             }
-            Node::Match(of, arms) => {
+            ExprNode::Match(of, arms) => {
                 let cases = without_silence(self.arms(of, arms));
-                print_cases(page, indent, cases, &|page, indent, inner, body| inner.sending(page, indent, body));
+                print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.sending(listing, indent, body));
             }
-            Node::Block(es) => match es.split_last() {
+            ExprNode::Block(es) => match es.split_last() {
                 Some((last, first)) => {
-                    first.iter().for_each(|e| self.statement(page, indent, e));
-                    self.sending(page, indent, last);
+                    first.iter().for_each(|e| self.statement(listing, indent, e));
+                    self.sending(listing, indent, last);
                 }
-                None => page.line(indent, text("send nothing")),
+                None => listing.line(indent, text("send nothing")),
             },
-            Node::Call(name, args) => page.line(indent, self.sent(name, args)),
-            _ => page.line(indent, cat([text("send as "), self.at(e, Level::Any)])),
+            ExprNode::Call(name, args) => listing.line(indent, self.sent(name, args)),
+            _ => listing.line(indent, cat([text("send as "), self.at(e, Level::Any)])),
         }
     }
 
     fn sent(&self, name: &str, args: &[Expr]) -> Doc {
         let message = |e: &Expr| match &e.node {
-            Node::Unit => text("an empty message"),
+            ExprNode::Unit => text("an empty message"),
             _ => text(bracketed(&self.at(e, Level::Any).flat())),
         };
         match (name, args) {
@@ -312,7 +314,7 @@ impl<'a> Notation<'a> {
             ("to", [q, m]) => cat([text("send "), message(m), text(" to "), self.at(q, Level::Any)]),
             ("to_all", [set, m]) => cat([text("send "), message(m), text(" to every q ∈ "), self.at(set, Level::Sum)]),
             ("each", [set, each]) => match &each.node {
-                Node::Lambda(l) => {
+                ExprNode::Lambda(l) => {
                     let q: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
                     let head = format!("to every {} ∈ {} send, unless it is ⊥,", q.join(", "), self.at(set, Level::Sum).flat());
                     group(vec![text(head), Doc::Line, self.shadowed(l).at(&l.body, Level::Any)])
@@ -346,7 +348,7 @@ impl<'a> Notation<'a> {
 
     fn leave(&self, e: &Expr) -> Doc {
         match &e.node {
-            Node::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
+            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
                 ("Progress::GoAhead", _) => text("at once"),
                 ("Progress::Deadline", _) => text("at the deadline"),
                 ("Progress::Block", _) => text("never"),
@@ -370,7 +372,7 @@ fn stripped(p: &Pat) -> &Pat {
 
 /// Drops the cases at the end in which nothing is sent.
 fn without_silence<'n, 'e>(mut cases: Vec<Case<'n, 'e>>) -> Vec<Case<'n, 'e>> {
-    while cases.len() > 1 && cases.last().is_some_and(|(_, _, body)| matches!(&body.node, Node::Call(name, _) if name == "silent")) {
+    while cases.len() > 1 && cases.last().is_some_and(|(_, _, body)| matches!(&body.node, ExprNode::Call(name, _) if name == "silent")) {
         cases.pop();
     }
     cases
@@ -378,28 +380,28 @@ fn without_silence<'n, 'e>(mut cases: Vec<Case<'n, 'e>>) -> Vec<Case<'n, 'e>> {
 
 /// `if .. then` lines with what is done below them. A last case that does nothing is not printed.
 fn print_cases<'n, 'e>(
-    page: &mut Page,
+    listing: &mut Listing,
     indent: usize,
     mut cases: Vec<Case<'n, 'e>>,
-    print: &dyn Fn(&mut Page, usize, &mut Notation<'n>, &'e Expr),
+    print: &dyn Fn(&mut Listing, usize, &mut Notation<'n>, &'e Expr),
 ) {
-    if cases.last().is_some_and(|(c, _, body)| c.is_none() && body.node == Node::Unit) {
+    if cases.last().is_some_and(|(c, _, body)| c.is_none() && body.node == ExprNode::Unit) {
         cases.pop();
     }
     for (k, (condition, mut inner, body)) in cases.into_iter().enumerate() {
         match (condition, k) {
-            (Some(c), 0) => page.line(indent, cat([text("if "), c, text(" then")])),
-            (Some(c), _) => page.line(indent, cat([text("else if "), c, text(" then")])),
+            (Some(c), 0) => listing.line(indent, cat([text("if "), c, text(" then")])),
+            (Some(c), _) => listing.line(indent, cat([text("else if "), c, text(" then")])),
             (None, 0) => {
-                print(page, indent, &mut inner, body);
+                print(listing, indent, &mut inner, body);
                 continue;
             }
-            (None, _) => page.line(indent, text("else")),
+            (None, _) => listing.line(indent, text("else")),
         }
-        let before = page.out.len();
-        print(page, indent + 1, &mut inner, body);
-        if page.out.len() == before {
-            page.line(indent + 1, text("do nothing"));
+        let before = listing.out.len();
+        print(listing, indent + 1, &mut inner, body);
+        if listing.out.len() == before {
+            listing.line(indent + 1, text("do nothing"));
         }
     }
 }

@@ -111,13 +111,13 @@ fn shown(constructor: &Constructor<'_>, values: &[String]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ir::Node;
+    use crate::ir::ExprNode;
     use crate::ir::text::parse_expr;
 
     /// What these arms leave out.
     fn check(sort: &Sort, arms: &str, want: Option<&str>) {
         let text = format!("(match x {})", arms.split(" | ").map(|p| format!("(arm {p} 1)")).collect::<Vec<_>>().join(" "));
-        let Node::Match(_, arms) = parse_expr(&text).expect(&text).node else { panic!("{text}") };
+        let ExprNode::Match(_, arms) = parse_expr(&text).expect(&text).node else { panic!("{text}") };
         let patterns: Vec<&Pat> = arms.iter().map(|arm| &arm.pat).collect();
         assert_eq!(left_out(&patterns, sort).as_deref(), want, "{text}");
     }

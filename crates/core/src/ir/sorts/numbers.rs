@@ -6,7 +6,7 @@
 use super::ty::Ty;
 use super::{Inference, Inferred, SortError, solve};
 use crate::datum::Sort;
-use crate::ir::{Algorithm, Node, Op, Pos};
+use crate::ir::{Algorithm, ExprNode, Op, Pos};
 use std::collections::BTreeSet;
 
 /// What a text calculates with.
@@ -24,10 +24,10 @@ pub(in crate::ir) fn numbers(algorithm: &Algorithm) -> Result<Numbers, SortError
 }
 
 /// Whether what an expression means depends on the word that it is of, beyond its parts.
-pub(in crate::ir) fn calculates(node: &Node) -> bool {
+pub(in crate::ir) fn calculates(node: &ExprNode) -> bool {
     match node {
-        Node::Nat(_) | Node::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
-        Node::Method(name, ..) => name == "saturating_sub",
+        ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
+        ExprNode::Method(name, ..) => name == "saturating_sub",
         _ => false,
     }
 }
@@ -41,7 +41,7 @@ pub(super) struct Noted {
 
 impl Noted {
     /// Parents come first: their place is taken before their parts are looked at.
-    pub(super) fn place(&mut self, node: &Node) -> Option<usize> {
+    pub(super) fn place(&mut self, node: &ExprNode) -> Option<usize> {
         calculates(node).then(|| {
             self.sorts.push(None);
             self.sorts.len() - 1

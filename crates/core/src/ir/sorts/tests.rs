@@ -226,7 +226,7 @@ fn sorts_that_do_not_fit() {
 fn predicate(speaks: Speaks, text: &str) -> Result<(), String> {
     let mut algorithm = algorithm();
     let function = parse_functions(text).expect(text).remove(0);
-    let kind = if speaks == Speaks::Size { Kind::Resilience } else { Kind::Invariant(Boundary::Phase) };
+    let kind = if speaks == Speaks::Size { SpecKind::Resilience } else { SpecKind::Invariant(Boundary::Phase) };
     algorithm.specs.push(SpecText { name: "f".into(), kind, speaks, problem: None, doc: String::new(), function });
     infer(&mut algorithm).map_err(|error| error.to_string())
 }
@@ -265,13 +265,13 @@ fn closures_are_told_what_they_range_over() {
     let mut algorithm = algorithm();
     let text = "(fn f (s) (method exists_value s (lam (v) (method exists s (lam (i) (op == (field (index s i) vote) v))))))";
     let function = parse_functions(text).expect(text).remove(0);
-    let kind = Kind::Property;
+    let kind = SpecKind::Property;
     algorithm.specs.push(SpecText { name: "f".into(), kind, speaks: Speaks::State, problem: None, doc: String::new(), function });
     infer(&mut algorithm).expect("it has sorts");
     let mut found = vec![];
     if let Ok(body) = &algorithm.specs[0].function.body {
         body.walk(&mut |e| {
-            if let Node::Lambda(l) = &e.node {
+            if let ExprNode::Lambda(l) = &e.node {
                 found.push(l.sorts.clone());
             }
         });

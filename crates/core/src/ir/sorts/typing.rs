@@ -10,7 +10,7 @@
 use super::ty::Solver;
 use super::{Demand, Inference, Inferred, SortError, Ty, collect, exhaustive};
 use crate::datum::Sort;
-use crate::ir::{Arm, Expr, Function, Node, Pat, Pos};
+use crate::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
 use std::collections::BTreeMap;
 
 /// The types in the head of a function.
@@ -90,7 +90,7 @@ impl<'a> Inference<'a> {
         self.pass_over(result.map(|_| ()))?;
         self.at = outer;
         self.vars.truncate(scope);
-        if let Node::Let(pat, _) = &e.node {
+        if let ExprNode::Let(pat, _) = &e.node {
             self.unknown(pat);
         }
         Ok(self.solver.fresh())

@@ -3,7 +3,7 @@
 //! Worked example: `s.forall(|i| s[i].decision().is_some())` with `fn decision(&self) -> Option<V> { self.decision }` becomes
 //! `s.forall(|i'1| s[i'1].decision.is_some())`.
 
-use crate::ir::{Algorithm, Expr, Function, Lambda, Node, Pat, Pos};
+use crate::ir::{Algorithm, Expr, ExprNode, Function, Lambda, Pat, Pos};
 use std::collections::BTreeMap;
 
 /// How deep helpers may call each other; the text has no recursion, so this only guards against a defect.
@@ -41,32 +41,34 @@ impl<'a> Flattener<'a> {
 
     fn expr(&mut self, e: &'a Expr, scope: &Scope) -> Result<Expr, String> {
         Ok(Expr::new(match &e.node {
-            Node::Var(name) => return Ok(scope.get(name).cloned().unwrap_or_else(|| Expr { node: e.node.clone(), at: Pos::default() })),
-            Node::Call(name, args) => {
+            ExprNode::Var(name) => {
+                return Ok(scope.get(name).cloned().unwrap_or_else(|| Expr { node: e.node.clone(), at: Pos::default() }));
+            }
+            ExprNode::Call(name, args) => {
                 let args = args.iter().map(|a| self.expr(a, scope)).collect::<Result<Vec<_>, _>>()?;
                 match self.algorithm.function(name) {
                     Some(function) => return self.helper(function, args),
-                    None => Node::Call(name.clone(), args),
+                    None => ExprNode::Call(name.clone(), args),
                 }
             }
-            Node::Method(name, receiver, args) => {
+            ExprNode::Method(name, receiver, args) => {
                 let receiver = self.expr(receiver, scope)?;
                 let args = args.iter().map(|a| self.expr(a, scope)).collect::<Result<Vec<_>, _>>()?;
                 match self.algorithm.function(name) {
                     Some(function) if is_state(&receiver) => {
                         return self.helper(function, std::iter::once(receiver).chain(args).collect());
                     }
-                    _ => Node::Method(name.clone(), Box::new(receiver), args),
+                    _ => ExprNode::Method(name.clone(), Box::new(receiver), args),
                 }
             }
-            Node::Lambda(l) => Node::Lambda(self.lambda(l, scope)?),
-            Node::Block(items) => return self.block(items, scope),
-            Node::Match(..) | Node::LetCond(..) => return Err("it takes a value apart, which is not followed".into()),
-            Node::Set(..) | Node::Let(..) => return Err("it has statements, which are not followed".into()),
+            ExprNode::Lambda(l) => ExprNode::Lambda(self.lambda(l, scope)?),
+            ExprNode::Block(items) => return self.block(items, scope),
+            ExprNode::Match(..) | ExprNode::LetCond(..) => return Err("it takes a value apart, which is not followed".into()),
+            ExprNode::Set(..) | ExprNode::Let(..) => return Err("it has statements, which are not followed".into()),
             _ => {
                 let mut copy = e.clone();
-                for (slot, child) in copy.children_mut().into_iter().zip(e.children()) {
-                    *slot = self.expr(child, scope)?;
+                for (target, child) in copy.children_mut().into_iter().zip(e.children()) {
+                    *target = self.expr(child, scope)?;
                 }
                 copy.node
             }
@@ -82,7 +84,7 @@ impl<'a> Flattener<'a> {
             self.names += 1;
             // No name of the text has this mark.
             let fresh = format!("{name}'{}", self.names);
-            scope.insert(name.clone(), Expr::new(Node::Var(fresh.clone())));
+            scope.insert(name.clone(), Expr::new(ExprNode::Var(fresh.clone())));
             params.push((Pat::Bind(fresh), None));
         }
         Ok(Lambda { params, body: Box::new(self.expr(&l.body, &scope)?), sorts: vec![] })
@@ -90,10 +92,10 @@ impl<'a> Flattener<'a> {
 
     /// `let` by putting the value in place of the name.
     fn block(&mut self, items: &'a [Expr], scope: &Scope) -> Result<Expr, String> {
-        let Some((last, before)) = items.split_last() else { return Ok(Expr::new(Node::Unit)) };
+        let Some((last, before)) = items.split_last() else { return Ok(Expr::new(ExprNode::Unit)) };
         let mut scope = scope.clone();
         for item in before {
-            let Node::Let(Pat::Bind(name), value) = &item.node else {
+            let ExprNode::Let(Pat::Bind(name), value) = &item.node else {
                 return Err("it has statements, which are not followed".into());
             };
             let value = self.expr(value, &scope)?;
@@ -106,8 +108,8 @@ impl<'a> Flattener<'a> {
 /// `s[i]` or `s.initially(i)`: what helpers are methods of.
 fn is_state(e: &Expr) -> bool {
     match &e.node {
-        Node::Index(..) => true,
-        Node::Method(name, ..) => name == "initially",
+        ExprNode::Index(..) => true,
+        ExprNode::Method(name, ..) => name == "initially",
         _ => false,
     }
 }

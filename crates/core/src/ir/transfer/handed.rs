@@ -9,7 +9,7 @@
 //! and not of whose it is.
 
 use super::{Claim, Look, flat};
-use crate::ir::{Algorithm, Boundary, Expr, Kind, Lambda, Node, Op, Pat, Sort, Speaks, SpecText};
+use crate::ir::{Algorithm, Boundary, Expr, ExprNode, Lambda, Op, Pat, Sort, Speaks, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The outputs that are handed on although no claim of the text says that they are the same for all.
@@ -21,7 +21,7 @@ pub(super) fn unequal(a: &Algorithm) -> BTreeSet<&'static str> {
     if !a.transferable || !outputs.iter().all(|name| is_option(name)) {
         return BTreeSet::new();
     }
-    let always = |s: &&SpecText| s.speaks == Speaks::State && matches!(s.kind, Kind::Property | Kind::Invariant(Boundary::Always));
+    let always = |s: &&SpecText| s.speaks == Speaks::State && matches!(s.kind, SpecKind::Property | SpecKind::Invariant(Boundary::Always));
     let bodies: Vec<Expr> = a.specs.iter().filter(always).filter_map(|s| flat::flat(a, &s.function).ok()).collect();
     outputs.iter().filter(|output| !bodies.iter().any(|body| equal(body, output, &outputs))).copied().collect()
 }
@@ -35,7 +35,7 @@ pub(super) fn relied_on<'e>(claim: &Claim<'_>, spec: &SpecText, body: &'e Expr) 
     });
     // One output is there or is not; of several some may have been there before all were told.
     let changes_at_once = spec.speaks == Speaks::State || claim.reading.algorithm.fields.iter().filter(|f| f.output).count() == 1;
-    if (spec.kind == Kind::Termination && only_whether_set(claim, body))
+    if (spec.kind == SpecKind::Termination && only_whether_set(claim, body))
         || (changes_at_once && claim.is_local(body) && of_outputs_alone(claim, body))
     {
         read.clear();
@@ -56,7 +56,7 @@ fn is_output(claim: &Claim<'_>, name: &str) -> bool {
 /// Whether a formula asks of outputs nothing but whether they are there.
 fn only_whether_set(claim: &Claim<'_>, e: &Expr) -> bool {
     match &e.node {
-        Node::Method(name, receiver, _) if name == "is_some" && claim.field(receiver).is_some() => true,
+        ExprNode::Method(name, receiver, _) if name == "is_some" && claim.field(receiver).is_some() => true,
         _ => {
             claim.field(e).is_none_or(|(_, field)| !is_output(claim, field))
                 && e.children().into_iter().all(|child| only_whether_set(claim, child))
@@ -67,9 +67,9 @@ fn only_whether_set(claim: &Claim<'_>, e: &Expr) -> bool {
 /// Whether a claim about each process by itself looks at nothing of the process but its outputs: then it does not matter whose they are.
 fn of_outputs_alone(claim: &Claim<'_>, e: &Expr) -> bool {
     match &e.node {
-        Node::Op(Op::And, a, b) => of_outputs_alone(claim, a) && of_outputs_alone(claim, b),
-        Node::Method(_, s, args) if claim.is_system(s) => match args.as_slice() {
-            [Expr { node: Node::Lambda(Lambda { params, body, .. }), .. }] => {
+        ExprNode::Op(Op::And, a, b) => of_outputs_alone(claim, a) && of_outputs_alone(claim, b),
+        ExprNode::Method(_, s, args) if claim.is_system(s) => match args.as_slice() {
+            [Expr { node: ExprNode::Lambda(Lambda { params, body, .. }), .. }] => {
                 params.iter().all(|(pattern, _)| matches!(pattern, Pat::Bind(i) if is_asked_for_outputs(claim, body, i)))
             }
             _ => false,
@@ -81,24 +81,24 @@ fn of_outputs_alone(claim: &Claim<'_>, e: &Expr) -> bool {
 /// Whether process `i` occurs only where one of its outputs is read.
 fn is_asked_for_outputs(claim: &Claim<'_>, e: &Expr, i: &String) -> bool {
     match claim.field(e) {
-        Some((process, field)) if process.node == Node::Var(i.clone()) => is_output(claim, field),
-        _ => e.node != Node::Var(i.clone()) && e.children().into_iter().all(|child| is_asked_for_outputs(claim, child, i)),
+        Some((process, field)) if process.node == ExprNode::Var(i.clone()) => is_output(claim, field),
+        _ => e.node != ExprNode::Var(i.clone()) && e.children().into_iter().all(|child| is_asked_for_outputs(claim, child, i)),
     }
 }
 
 /// Whether a formula over one system says that no two processes have different values of `output`.
 fn equal(body: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
     match &body.node {
-        Node::Op(Op::And, a, b) => equal(a, output, outputs) || equal(b, output, outputs),
+        ExprNode::Op(Op::And, a, b) => equal(a, output, outputs) || equal(b, output, outputs),
         // At most one value is there.
-        Node::Op(Op::Le, count, most) if most.node == Node::Nat(1) => {
-            let Node::Method(len, image, _) = &count.node else { return false };
-            let Node::Method(name, _, args) = &image.node else { return false };
-            let [Expr { node: Node::Lambda(l), .. }] = args.as_slice() else { return false };
+        ExprNode::Op(Op::Le, count, most) if most.node == ExprNode::Nat(1) => {
+            let ExprNode::Method(len, image, _) = &count.node else { return false };
+            let ExprNode::Method(name, _, args) = &image.node else { return false };
+            let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return false };
             len == "len" && name == "image" && read(&l.body).is_some_and(|(_, field)| field == output)
         }
-        Node::Method(name, _, args) if name == "forall_pairs" => match args.as_slice() {
-            [Expr { node: Node::Lambda(l), .. }] => equal_of_two(&l.body, output, outputs),
+        ExprNode::Method(name, _, args) if name == "forall_pairs" => match args.as_slice() {
+            [Expr { node: ExprNode::Lambda(l), .. }] => equal_of_two(&l.body, output, outputs),
             _ => false,
         },
         _ => false,
@@ -107,7 +107,7 @@ fn equal(body: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
 
 /// The same of what is said of two processes: `s[i].f == s[j].f`, unless an output is not there yet.
 fn equal_of_two(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
-    if let Node::Op(Op::And, a, b) = &e.node {
+    if let ExprNode::Op(Op::And, a, b) = &e.node {
         return equal_of_two(a, output, outputs) || equal_of_two(b, output, outputs);
     }
     let mut values: BTreeMap<&String, &Expr> = BTreeMap::new();
@@ -119,15 +119,15 @@ fn equal_of_two(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> boo
     let is_output = |e| read_as(e, &values).is_some_and(|(_, field)| outputs.contains(field));
     let mut found = false;
     let only = alternatives(e, true).into_iter().all(|(e, holds)| match &e.node {
-        Node::Method(name, option, _) => name == if holds { "is_none" } else { "is_some" } && is_output(option),
-        Node::Op(op, a, b) if *op == if holds { Op::Eq } else { Op::Ne } => match (read_as(a, &values), read_as(b, &values)) {
+        ExprNode::Method(name, option, _) => name == if holds { "is_none" } else { "is_some" } && is_output(option),
+        ExprNode::Op(op, a, b) if *op == if holds { Op::Eq } else { Op::Ne } => match (read_as(a, &values), read_as(b, &values)) {
             (Some((i, f)), Some((j, g))) => {
                 let equal = i != j && f == output && g == output;
                 found |= equal;
                 equal
             }
             // That a process is the other one.
-            (None, None) => matches!((&a.node, &b.node), (Node::Var(_), Node::Var(_))),
+            (None, None) => matches!((&a.node, &b.node), (ExprNode::Var(_), ExprNode::Var(_))),
             _ => false,
         },
         // The option of `is_none_or`.
@@ -138,31 +138,31 @@ fn equal_of_two(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> boo
 
 /// The same where names stand for the values of options.
 fn read_as<'e>(e: &'e Expr, values: &BTreeMap<&String, &'e Expr>) -> Option<(&'e Expr, &'e str)> {
-    read(if let Node::Var(name) = &e.node { values.get(name).copied().unwrap_or(e) } else { e })
+    read(if let ExprNode::Var(name) = &e.node { values.get(name).copied().unwrap_or(e) } else { e })
 }
 
 /// The option of `option.is_none_or(|value| body)`, the name of its value, and the body.
 fn is_none_or(e: &Expr) -> Option<(&Expr, &String, &Expr)> {
-    let Node::Method(name, option, args) = &e.node else { return None };
-    let [Expr { node: Node::Lambda(l), .. }] = args.as_slice() else { return None };
+    let ExprNode::Method(name, option, args) = &e.node else { return None };
+    let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return None };
     let [(Pat::Bind(value), _)] = l.params.as_slice() else { return None };
     (name == "is_none_or").then_some((option, value, &l.body))
 }
 
 /// The process and the field of `s[i].f`.
 fn read(e: &Expr) -> Option<(&Expr, &str)> {
-    let Node::Field(state, field) = &e.node else { return None };
-    if let Node::Index(_, process) = &state.node { Some((process, field)) } else { None }
+    let ExprNode::Field(state, field) = &e.node else { return None };
+    if let ExprNode::Index(_, process) = &state.node { Some((process, field)) } else { None }
 }
 
 /// The formulas of which one has to be true, or false, if `e` is to be `holds`; an option by itself stands for one that has to be none.
 pub(super) fn alternatives(e: &Expr, holds: bool) -> Vec<(&Expr, bool)> {
     let either = |a, of_a, b| [alternatives(a, of_a), alternatives(b, holds)].concat();
     match &e.node {
-        Node::Op(Op::Or, a, b) if holds => either(a, true, b),
-        Node::Op(Op::And, a, b) if !holds => either(a, false, b),
-        Node::Call(name, args) if name == "implies" && holds && args.len() == 2 => either(&args[0], false, &args[1]),
-        Node::Not(a) => alternatives(a, !holds),
+        ExprNode::Op(Op::Or, a, b) if holds => either(a, true, b),
+        ExprNode::Op(Op::And, a, b) if !holds => either(a, false, b),
+        ExprNode::Call(name, args) if name == "implies" && holds && args.len() == 2 => either(&args[0], false, &args[1]),
+        ExprNode::Not(a) => alternatives(a, !holds),
         _ => match is_none_or(e) {
             Some((option, _, body)) if holds => [vec![(option, true)], alternatives(body, true)].concat(),
             _ => vec![(e, holds)],

@@ -4,9 +4,9 @@ use super::{Transfer, passes_on, transfers};
 use crate::datum::Sort;
 use crate::ir::sample;
 use crate::ir::text::{parse_expr, parse_functions};
-use crate::ir::{Algorithm, Boundary, Field, Function, Kind, Speaks, SpecText};
+use crate::ir::{Algorithm, Boundary, Field, Function, Speaks, SpecKind, SpecText};
 
-fn spec(kind: Kind, speaks: Speaks, text: &str) -> SpecText {
+fn spec(kind: SpecKind, speaks: Speaks, text: &str) -> SpecText {
     let params = if speaks == Speaks::Step { vec!["old".into(), "new".into()] } else { vec!["s".into()] };
     let function = Function { name: "f".into(), params, body: Ok(parse_expr(text).unwrap_or_else(|e| panic!("{text}: {e}"))) };
     SpecText { name: "f".into(), kind, speaks, problem: None, doc: String::new(), function }
@@ -24,12 +24,12 @@ fn algorithm() -> Algorithm {
     let text = "(fn update (p mailbox ctx) (block (set (field p x) 1) (set (field p decision) (variant Some ((0 1)))) (set (field p other) (variant None ()))))";
     a.rounds[0].update = parse_functions(text).expect("a function").remove(0);
     a.functions = parse_functions("(fn decided (self) (block (let d (field self decision)) d))").expect("functions");
-    a.specs = vec![SpecText { name: "stays".into(), ..spec(Kind::Property, Speaks::Step, STAYS) }];
+    a.specs = vec![SpecText { name: "stays".into(), ..spec(SpecKind::Property, Speaks::Step, STAYS) }];
     a
 }
 
 /// Each line: a formula, ` ⟼ `, the start of what is said of it.
-fn check(a: &Algorithm, kind: &Kind, speaks: Speaks, table: &str) {
+fn check(a: &Algorithm, kind: &SpecKind, speaks: Speaks, table: &str) {
     for line in table.lines().map(str::trim).filter(|l| !l.is_empty()) {
         let (text, expected) = line.split_once(" ⟼ ").expect("a line of the table has two sides");
         let mut a = a.clone();
@@ -72,7 +72,7 @@ fn properties_of_one_state() {
         (method exists_value s (lam (v) (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (w) (op == v w))))))) ⟼ it speaks of one moment for all processes: `exists_value`
         (method forall s (lam (i) (match (field (index s i) decision) (arm _ true)))) ⟼ it takes a value apart, which is not followed
     "#;
-    check(&algorithm(), &Kind::Property, Speaks::State, table);
+    check(&algorithm(), &SpecKind::Property, Speaks::State, table);
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn properties_of_a_round() {
         (method forall new (lam (i) (op >= (field (index new i) x) (field (index old i) x)))) ⟼ local
         (method forall_pairs new (lam (i j) (op >= (field (index new i) x) (field (index old j) x)))) ⟼ it speaks of a round that several processes take at once
     ";
-    check(&algorithm(), &Kind::Property, Speaks::Step, table);
+    check(&algorithm(), &SpecKind::Property, Speaks::Step, table);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn termination_has_to_stay() {
         (method forall s (lam (i) (method is_some (field (index s i) decision)))) ⟼ outputs decision
         (method forall s (lam (i) (method is_some (field (index s i) other)))) ⟼ it compares `other` of processes that may be in different rounds
     ";
-    check(&algorithm(), &Kind::Termination, Speaks::State, table);
+    check(&algorithm(), &SpecKind::Termination, Speaks::State, table);
 }
 
 #[test]
@@ -100,7 +100,7 @@ fn without_irrevocability_no_output_stays() {
     let table = "
         (method forall s (lam (i) (method is_some (field (index s i) decision)))) ⟼ it compares `decision` of processes that may be in different rounds
     ";
-    check(&a, &Kind::Termination, Speaks::State, table);
+    check(&a, &SpecKind::Termination, Speaks::State, table);
 }
 
 #[test]
@@ -108,11 +108,11 @@ fn what_holds_before_one_round_only() {
     let agree = "(method forall_pairs s (lam (i j) (op || (method is_none (field (index s i) decision)) (op || (method is_none (field (index s j) decision)) (op == (field (index s i) decision) (field (index s j) decision))))))";
     let mut a = algorithm();
     a.rounds.push(a.rounds[0].clone());
-    check(&a, &Kind::Invariant(Boundary::Always), Speaks::State, &format!("{agree} ⟼ outputs decision"));
+    check(&a, &SpecKind::Invariant(Boundary::Always), Speaks::State, &format!("{agree} ⟼ outputs decision"));
     let later = "it holds before some rounds of a phase, and processes are before different ones";
-    check(&a, &Kind::Invariant(Boundary::Phase), Speaks::State, &format!("{agree} ⟼ {later}"));
+    check(&a, &SpecKind::Invariant(Boundary::Phase), Speaks::State, &format!("{agree} ⟼ {later}"));
     let local = "(method forall s (lam (i) (op > (field (index s i) x) 0))) ⟼ local";
-    check(&a, &Kind::Invariant(Boundary::Phase), Speaks::State, local);
+    check(&a, &SpecKind::Invariant(Boundary::Phase), Speaks::State, local);
 }
 
 /// The same with a decision that is an output, and the specification functions of `says`.
@@ -120,7 +120,7 @@ fn handing_on(says: &[&str]) -> Algorithm {
     let mut a = algorithm();
     a.state = Sort::Struct("P", a.fields.iter().map(|f| (f.name, f.sort.clone())).collect());
     a.fields.iter_mut().for_each(|f| f.output = f.name == "decision");
-    a.specs.extend(says.iter().map(|text| spec(Kind::Property, Speaks::State, text)));
+    a.specs.extend(says.iter().map(|text| spec(SpecKind::Property, Speaks::State, text)));
     a
 }
 
@@ -143,7 +143,7 @@ fn what_relies_on_outputs_that_are_handed_on() {
     );
     let late = "nothing says that `decision` is the same for all, and a process that comes late may be told that of another. The commands tell it \
         nothing; for a driver of your own write `const TRANSFERABLE: bool = false`";
-    let (kind, speaks) = (Kind::Property, Speaks::State);
+    let (kind, speaks) = (SpecKind::Property, Speaks::State);
     check(&handing_on(&[]), &kind, speaks, &table.replace("LATE", late));
     check(&Algorithm { transferable: false, ..handing_on(&[]) }, &kind, speaks, &format!("{UNIQUE} ⟼ outputs decision"));
     // In the end: that of another will do, unless it is asked whose it is.
@@ -152,7 +152,7 @@ fn what_relies_on_outputs_that_are_handed_on() {
         (method forall s (lam (i) (method is (field (index s i) decision) 1))) ⟼ outputs decision
         (method forall s (lam (i) (method is (field (index s i) decision) i))) ⟼ LATE
     ";
-    check(&handing_on(&[]), &Kind::Termination, speaks, &table.replace("LATE", late));
+    check(&handing_on(&[]), &SpecKind::Termination, speaks, &table.replace("LATE", late));
     check(&handing_on(&[]), &kind, Speaks::Step, &format!("{STAYS} ⟼ local"));
     assert!(passes_on(&handing_on(&[])) && !passes_on(&handing_on(&[UNIQUE])), "only a claim can break");
 }
@@ -176,7 +176,7 @@ fn equal_outputs_may_be_handed_on() {
         (UNIQUE.to_string(), false),
     ] {
         let mut a = handing_on(&[&says]);
-        a.specs.push(spec(Kind::Property, Speaks::State, relies));
+        a.specs.push(spec(SpecKind::Property, Speaks::State, relies));
         let found = transfers(&a).pop().expect("the last claim").1;
         assert_eq!(found.holds(), equal, "{says}: {found}");
     }
@@ -187,6 +187,6 @@ fn that_an_output_stays_may_be_written_in_two_ways() {
     let mut a = algorithm();
     let (old, new) = ("(field (index old i) decision)", "(field (index new i) decision)");
     let stays = format!("(method forall new (lam (i) (op || (method is_none {old}) (op == {new} {old}))))");
-    a.specs = vec![spec(Kind::Property, Speaks::Step, &stays)];
-    check(&a, &Kind::Property, Speaks::State, &format!("{UNIQUE} ⟼ outputs decision"));
+    a.specs = vec![spec(SpecKind::Property, Speaks::Step, &stays)];
+    check(&a, &SpecKind::Property, Speaks::State, &format!("{UNIQUE} ⟼ outputs decision"));
 }

@@ -7,7 +7,7 @@
 //! set; but where both are known to be set in the cut, both are fixed, and so is what is said of them.
 
 use super::{Claim, OVER_PROCESSES};
-use crate::ir::{Expr, Node, Op};
+use crate::ir::{Expr, ExprNode, Op};
 
 /// What is known of an expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,33 +48,33 @@ pub(super) fn trend(claim: &Claim<'_>, e: &Expr, set: &[&Expr]) -> Trend {
     }
     let of = |e: &Expr| trend(claim, e, set);
     match &e.node {
-        Node::Method(name, s, args) if claim.is_system(s) => of_system(claim, name, args, set),
-        Node::Method(name, receiver, args) => of_method(claim, name, receiver, args, set),
-        Node::Call(name, args) if name == "implies" && args.len() == 2 => {
+        ExprNode::Method(name, s, args) if claim.is_system(s) => of_system(claim, name, args, set),
+        ExprNode::Method(name, receiver, args) => of_method(claim, name, receiver, args, set),
+        ExprNode::Call(name, args) if name == "implies" && args.len() == 2 => {
             let (left, right) = (of(&args[0]), of(&args[1]));
             let mut known = set.to_vec();
             facts(&args[0], &mut known);
             let guarded = trend(claim, &args[1], &known);
             Trend { grows: left.shrinks && right.grows, shrinks: left.grows && guarded.shrinks }
         }
-        Node::Op(Op::And, a, b) => {
+        ExprNode::Op(Op::And, a, b) => {
             let (mut of_a, mut of_b) = (set.to_vec(), set.to_vec());
             facts(a, &mut of_a);
             facts(b, &mut of_b);
             let grows = trend(claim, a, &of_b).grows && trend(claim, b, &of_a).grows;
             Trend { grows, shrinks: of(a).shrinks && of(b).shrinks }
         }
-        Node::Op(Op::Or, a, b) => {
+        ExprNode::Op(Op::Or, a, b) => {
             let mut known = set.to_vec();
             facts_otherwise(a, &mut known);
             Trend { grows: of(a).grows && of(b).grows, shrinks: of(a).shrinks && trend(claim, b, &known).shrinks }
         }
-        Node::Op(op, a, b) => of_operation(*op, (a, of(a)), (b, of(b)), set),
-        Node::Not(a) => of(a).flipped(),
-        Node::Lambda(l) => of(&l.body),
-        Node::If(c, a, b) if of(c).is_fixed() => of(a).and(of(b)),
-        Node::Index(..) => UNKNOWN,
-        Node::Var(_) if claim.is_system(e) => UNKNOWN,
+        ExprNode::Op(op, a, b) => of_operation(*op, (a, of(a)), (b, of(b)), set),
+        ExprNode::Not(a) => of(a).flipped(),
+        ExprNode::Lambda(l) => of(&l.body),
+        ExprNode::If(c, a, b) if of(c).is_fixed() => of(a).and(of(b)),
+        ExprNode::Index(..) => UNKNOWN,
+        ExprNode::Var(_) if claim.is_system(e) => UNKNOWN,
         _ => only_if_fixed(e.children().into_iter().map(of)),
     }
 }
@@ -123,8 +123,8 @@ fn of_operation(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), s
         Op::Eq | Op::Ne => {
             let (value, other, trend) = if right.is_fixed() { (b, left, right) } else { (a, right, left) };
             let equal = match &value.node {
-                Node::Variant(name, _) if name == "Some" && trend.is_fixed() => other,
-                Node::Variant(name, _) if name == "None" => other.flipped(),
+                ExprNode::Variant(name, _) if name == "Some" && trend.is_fixed() => other,
+                ExprNode::Variant(name, _) if name == "None" => other.flipped(),
                 _ if trend.is_fixed() && set.contains(&value) => other,
                 _ => UNKNOWN,
             };
@@ -137,8 +137,8 @@ fn of_operation(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), s
 /// Whether an expression is a number by its form.
 fn is_number(e: &Expr) -> bool {
     match &e.node {
-        Node::Nat(_) | Node::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
-        Node::Method(name, _, args) => matches!((name.as_str(), args.len()), ("len" | "n", 0) | ("count", 1)),
+        ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
+        ExprNode::Method(name, _, args) => matches!((name.as_str(), args.len()), ("len" | "n", 0) | ("count", 1)),
         _ => false,
     }
 }
@@ -146,17 +146,17 @@ fn is_number(e: &Expr) -> bool {
 /// What is set where `e` is true.
 fn facts<'e>(e: &'e Expr, out: &mut Vec<&'e Expr>) {
     match &e.node {
-        Node::Method(name, receiver, _) if matches!(name.as_str(), "is_some" | "is" | "is_some_and") => out.push(receiver),
-        Node::Op(Op::And, a, b) => {
+        ExprNode::Method(name, receiver, _) if matches!(name.as_str(), "is_some" | "is" | "is_some_and") => out.push(receiver),
+        ExprNode::Op(Op::And, a, b) => {
             facts(a, out);
             facts(b, out);
         }
-        Node::Op(Op::Eq, a, b) => {
-            let some = |e: &Expr| matches!(&e.node, Node::Variant(name, _) if name == "Some");
+        ExprNode::Op(Op::Eq, a, b) => {
+            let some = |e: &Expr| matches!(&e.node, ExprNode::Variant(name, _) if name == "Some");
             out.extend(some(b).then_some(&**a));
             out.extend(some(a).then_some(&**b));
         }
-        Node::Not(a) => facts_otherwise(a, out),
+        ExprNode::Not(a) => facts_otherwise(a, out),
         _ => {}
     }
 }
@@ -164,12 +164,12 @@ fn facts<'e>(e: &'e Expr, out: &mut Vec<&'e Expr>) {
 /// What is set where `e` is false.
 fn facts_otherwise<'e>(e: &'e Expr, out: &mut Vec<&'e Expr>) {
     match &e.node {
-        Node::Method(name, receiver, _) if matches!(name.as_str(), "is_none" | "is_none_or") => out.push(receiver),
-        Node::Op(Op::Or, a, b) => {
+        ExprNode::Method(name, receiver, _) if matches!(name.as_str(), "is_none" | "is_none_or") => out.push(receiver),
+        ExprNode::Op(Op::Or, a, b) => {
             facts_otherwise(a, out);
             facts_otherwise(b, out);
         }
-        Node::Not(a) => facts(a, out),
+        ExprNode::Not(a) => facts(a, out),
         _ => {}
     }
 }

@@ -4,7 +4,7 @@ use super::{Frame, UNIT, Val, boolean, number};
 use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
 use crate::ir::widths::word_of;
-use crate::ir::{Expr, Lambda, Node};
+use crate::ir::{Expr, ExprNode, Lambda};
 use crate::machine::{Stuck, of_process};
 use crate::mailbox::{Mailbox, Outbox};
 use crate::system::SystemData;
@@ -43,7 +43,7 @@ fn elements(d: Datum) -> Step<Arc<BTreeSet<Datum>>> {
 
 pub(super) fn lambda(args: &[Expr], k: usize) -> Step<&Lambda> {
     match args.get(k).map(|e| &e.node) {
-        Some(Node::Lambda(l)) => Ok(l),
+        Some(ExprNode::Lambda(l)) => Ok(l),
         _ => wrong("a closure is expected".into()),
     }
 }

@@ -5,7 +5,7 @@ use super::*;
 use crate::Set;
 use crate::ir::sample::algorithm;
 use crate::ir::text::{parse_expr, parse_functions};
-use crate::ir::{Kind, Speaks, SpecText};
+use crate::ir::{Speaks, SpecKind, SpecText};
 use std::cell::Cell;
 
 fn datum(text: &str, sort: &Sort) -> Datum {
@@ -331,7 +331,7 @@ fn a_text_whose_sorts_do_not_fit_is_not_run() {
 fn with_spec(speaks: Speaks, text: &str) -> Interpreted {
     let mut algorithm = algorithm();
     let function = parse_functions(text).expect(text).remove(0);
-    algorithm.specs.push(SpecText { name: "f".into(), kind: Kind::Property, speaks, problem: None, doc: String::new(), function });
+    algorithm.specs.push(SpecText { name: "f".into(), kind: SpecKind::Property, speaks, problem: None, doc: String::new(), function });
     crate::ir::sorts::infer(&mut algorithm).expect(text);
     Interpreted::new(algorithm)
 }

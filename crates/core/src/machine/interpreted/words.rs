@@ -5,7 +5,7 @@
 use super::methods::{Step, wrong};
 use super::{Frame, Val};
 use crate::datum::{Datum, Sort};
-use crate::ir::{Expr, Node};
+use crate::ir::{Expr, ExprNode};
 
 fn integer(value: Val) -> Step<i128> {
     match value {
@@ -19,15 +19,15 @@ impl<'a> Frame<'a> {
     /// The value of a literal, an operation or `saturating_sub` of the word `word`.
     pub(super) fn calculation(&mut self, word: &Sort, e: &'a Expr) -> Step<Val> {
         match &e.node {
-            Node::Nat(k) => match word.number((*k).into()) {
+            ExprNode::Nat(k) => match word.number((*k).into()) {
                 Some(k) => Ok(Val::Data(k)),
                 None => wrong(format!("{k} is out of the range of {word}")),
             },
-            Node::Op(op, a, b) => {
+            ExprNode::Op(op, a, b) => {
                 let (a, b) = (integer(self.eval(a)?)?, integer(self.eval(b)?)?);
                 word.calculate(*op, a, b).map(Val::Data)
             }
-            Node::Method(name, receiver, args) => match (self.eval(receiver)?, args.as_slice()) {
+            ExprNode::Method(name, receiver, args) => match (self.eval(receiver)?, args.as_slice()) {
                 (Val::Data(Datum::Int(a)), [b]) => {
                     let difference = word.saturating_sub(a.into(), integer(self.eval(b)?)?);
                     difference.map_or_else(|| wrong(format!("`{name}` of {word}")), |d| Ok(Val::Data(d)))

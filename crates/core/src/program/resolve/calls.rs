@@ -2,7 +2,7 @@
 
 use super::{Binding, Param, Resolved, Resolver, Term, wrong};
 use crate::ir::sorts::Ty;
-use crate::ir::{Expr, Function, Node};
+use crate::ir::{Expr, ExprNode, Function};
 use crate::program::code::{Code, Method, Send, Test};
 use crate::program::value::{AnyValue, Bare};
 
@@ -81,12 +81,12 @@ fn path(function: &Function) -> Option<Vec<(&Expr, &str)>> {
     let (mut e, mut fields) = (function.body.as_ref().ok()?, vec![]);
     loop {
         match &e.node {
-            Node::Field(of, name) => {
+            ExprNode::Field(of, name) => {
                 fields.push((&**of, name.as_str()));
                 e = of;
             }
-            Node::Block(es) if es.len() == 1 => e = &es[0],
-            Node::Var(name) if name == param => {
+            ExprNode::Block(es) if es.len() == 1 => e = &es[0],
+            ExprNode::Var(name) if name == param => {
                 fields.reverse();
                 return Some(fields);
             }

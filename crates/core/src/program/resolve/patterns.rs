@@ -21,9 +21,9 @@ impl<'a> Resolver<'a> {
         let code = self.code(value);
         let pattern = match pat {
             Pat::Bind(name) if matches!(self.ty(value), Ty::Mailbox(_)) => {
-                let slot = self.slot();
-                self.scope.push((name, Binding::MadeMailbox(slot)));
-                Pattern::Bind(slot)
+                let local = self.local();
+                self.scope.push((name, Binding::MadeMailbox(local)));
+                Pattern::Bind(local)
             }
             _ => self.pattern(pat)?,
         };
@@ -65,8 +65,8 @@ impl<'a> Resolver<'a> {
             Pat::Wild => Pattern::Wild,
             Pat::Bind(name) => Pattern::Bind(self.bound(name, bound)),
             Pat::At(name, pat) => {
-                let slot = self.bound(name, bound);
-                Pattern::At(slot, Box::new(self.alternative(pat, bound)?))
+                let local = self.bound(name, bound);
+                Pattern::At(local, Box::new(self.alternative(pat, bound)?))
             }
             Pat::Nat(k) => Pattern::Nat(*k),
             Pat::Bool(b) => Pattern::Bool(*b),
@@ -104,11 +104,11 @@ impl<'a> Resolver<'a> {
 
     fn bound(&mut self, name: &'a str, bound: Option<usize>) -> u32 {
         let earlier = bound.and_then(|start| self.scope[start..].iter().find(|(n, _)| *n == name));
-        if let Some((_, Binding::Slot(slot))) = earlier {
-            return *slot;
+        if let Some((_, Binding::Local(local))) = earlier {
+            return *local;
         }
-        let slot = self.slot();
-        self.scope.push((name, Binding::Slot(slot)));
-        slot
+        let local = self.local();
+        self.scope.push((name, Binding::Local(local)));
+        local
     }
 }

@@ -21,7 +21,7 @@ impl Total {
     pub(super) fn with(coordinator: Option<&Code>) -> Total {
         let of_parts = Total::default();
         // The second argument is the number of processes, of which there is one at least.
-        let is_n = |n: &Count| matches!(n, Count::Code(Code::Read(Place { root: Root::Slot(1), fields })) if fields.is_empty());
+        let is_n = |n: &Count| matches!(n, Count::Code(Code::Read(Place { root: Root::Local(1), fields })) if fields.is_empty());
         let rotates = |code: &Code| match code {
             Code::Method(method) => match &**method {
                 Method::Rotate(phase, n) => is_n(n) && of_parts.code(phase),

@@ -9,12 +9,12 @@ impl<'a> Frame<'a> {
     pub(super) fn fits(&mut self, pattern: &'a Pattern, value: &AnyValue) -> Step<bool> {
         Ok(match pattern {
             Pattern::Wild => true,
-            Pattern::Bind(slot) => {
-                self.set(*slot, value.clone());
+            Pattern::Bind(local) => {
+                self.set(*local, value.clone());
                 true
             }
-            Pattern::At(slot, pattern) => {
-                self.set(*slot, value.clone());
+            Pattern::At(local, pattern) => {
+                self.set(*local, value.clone());
                 self.fits(pattern, value)?
             }
             Pattern::Nat(k) => match value.bare {
@@ -27,8 +27,8 @@ impl<'a> Frame<'a> {
             Pattern::Some(pattern) => match (&**pattern, value.clone().inside()) {
                 (_, None) => false,
                 (Pattern::Wild, _) => true,
-                (Pattern::Bind(slot), Some(value)) => {
-                    self.set(*slot, value);
+                (Pattern::Bind(local), Some(value)) => {
+                    self.set(*local, value);
                     true
                 }
                 (pattern, Some(value)) => self.fits(pattern, &value)?,
@@ -61,8 +61,8 @@ impl<'a> Frame<'a> {
     #[inline]
     pub(super) fn bind<const N: usize>(&mut self, params: &'a [Pattern], args: [&AnyValue; N]) -> Step<()> {
         for (pattern, arg) in params.iter().zip(args) {
-            if let Pattern::Bind(slot) = pattern {
-                self.set(*slot, arg.clone());
+            if let Pattern::Bind(local) = pattern {
+                self.set(*local, arg.clone());
             } else if !self.fits(pattern, arg)? {
                 return Err(Box::new(Stuck::NoArm));
             }

@@ -11,7 +11,7 @@
 
 use super::super::model::{Element, Model};
 use super::Obstacle;
-use crate::term::{Node, Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use std::collections::BTreeMap;
 
 /// The widest interval that is tried.
@@ -63,10 +63,10 @@ impl Scan<'_> {
         }
         let below = self.terms.children(term).into_iter().map(|c| self.rank(c)).max().unwrap_or(0);
         let own = match self.terms.node(term) {
-            Node::Forall(vars, _) | Node::Exists(vars, _) => {
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
                 vars.iter().filter(|&&v| self.terms.variable_sort(v).is_number()).count() as u32
             }
-            Node::Comprehension(var, _) => u32::from(self.terms.variable_sort(*var).is_number()),
+            TermNode::Comprehension(var, _) => u32::from(self.terms.variable_sort(*var).is_number()),
             _ => 0,
         };
         self.ranks.insert(term, own + below);
@@ -80,11 +80,11 @@ impl Scan<'_> {
         }
         let terms = self.terms;
         match terms.node(term) {
-            Node::Eq(a, b) | Node::Le(a, b) | Node::Lt(a, b) if terms.sort(*a).is_number() => {
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) if terms.sort(*a).is_number() => {
                 self.comparison(term, &[(1, *a), (-1, *b)], 0)?
             }
-            Node::Member(e, _) if terms.sort(*e).is_number() => self.comparison(term, &[(1, *e)], self.numbers())?,
-            Node::App(_, list) => {
+            TermNode::Member(e, _) if terms.sort(*e).is_number() => self.comparison(term, &[(1, *e)], self.numbers())?,
+            TermNode::App(_, list) => {
                 for &argument in list.iter().filter(|&&a| terms.sort(a).is_number()) {
                     self.comparison(term, &[(1, argument)], self.numbers())?;
                 }
@@ -125,10 +125,10 @@ impl Scan<'_> {
     }
     fn summands(&self, factor: i64, term: Term, chosen: &mut BTreeMap<Term, i64>, rest: &mut Vec<(i64, Term)>) {
         match self.terms.node(term) {
-            Node::Add(list) => list.iter().for_each(|&t| self.summands(factor, t, chosen, rest)),
+            TermNode::Add(list) => list.iter().for_each(|&t| self.summands(factor, t, chosen, rest)),
             // A factor that does not fit is one that no comparison may have: it ends up among those refused.
-            Node::Mul(k, inner) => self.summands(factor.saturating_mul(*k), *inner, chosen, rest),
-            Node::Var(_) => {
+            TermNode::Mul(k, inner) => self.summands(factor.saturating_mul(*k), *inner, chosen, rest),
+            TermNode::Var(_) => {
                 let sum = chosen.entry(term).or_insert(0);
                 *sum = sum.saturating_add(factor);
             }
@@ -138,19 +138,19 @@ impl Scan<'_> {
     /// How large a number can be, ignoring its sign, whatever the variables are; none if that cannot be told.
     fn size(&self, term: Term) -> Option<i64> {
         match self.terms.node(term) {
-            Node::Int(value) => value.checked_abs(),
-            Node::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => Some(self.model.n.into()),
-            Node::App(fun, _) => {
+            TermNode::Int(value) => value.checked_abs(),
+            TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => Some(self.model.n.into()),
+            TermNode::App(fun, _) => {
                 let sizes = self.model.tables.get(fun)?.values().map(|e| if let Element::Number(k) = e { k.checked_abs() } else { None });
                 sizes.collect::<Option<Vec<i64>>>()?.into_iter().max()
             }
-            Node::Ite(_, a, b) => Some(self.size(*a)?.max(self.size(*b)?)),
-            Node::Add(list) => list.iter().try_fold(0i64, |sum, &t| sum.checked_add(self.size(t)?)),
-            Node::Mul(k, a) => k.checked_abs()?.checked_mul(self.size(*a)?),
-            Node::Card(set) => match self.model.size(self.terms.sort(*set).element()?) {
+            TermNode::Ite(_, a, b) => Some(self.size(*a)?.max(self.size(*b)?)),
+            TermNode::Add(list) => list.iter().try_fold(0i64, |sum, &t| sum.checked_add(self.size(t)?)),
+            TermNode::Mul(k, a) => k.checked_abs()?.checked_mul(self.size(*a)?),
+            TermNode::Card(set) => match self.model.size(self.terms.sort(*set).element()?) {
                 Some(size) => Some(size.into()),
                 // A table's set of numbers is among those it tells apart; any other may have as many elements as it likes.
-                None => matches!(self.terms.node(*set), Node::App(..)).then(|| i64::try_from(self.model.numbers.len()).ok()).flatten(),
+                None => matches!(self.terms.node(*set), TermNode::App(..)).then(|| i64::try_from(self.model.numbers.len()).ok()).flatten(),
             },
             _ => None,
         }

@@ -1,4 +1,4 @@
-//! Bugs to plant: ways in which a run and the model can be confused, which the campaign of random algorithms has to find (`crates/canaries`).
+//! Bugs to inject: ways in which a run and the model can be confused, which the campaign of random algorithms has to find (`crates/canaries`).
 
 heardof_core::bugs! {
     /// Outputs are passed on although a claim depends on whose they are.

@@ -87,7 +87,7 @@ struct Life {
     again: Option<Duration>,
 }
 
-enum News {
+enum Event {
     Line(usize, String),
     Error(usize, String),
     Closed(usize),
@@ -107,8 +107,8 @@ pub struct Lives<'a> {
     next: Option<Duration>,
     /// How many numbers were drawn.
     drawn: u64,
-    send: Sender<News>,
-    news: Receiver<News>,
+    send: Sender<Event>,
+    news: Receiver<Event>,
 }
 
 impl<'a> Lives<'a> {
@@ -146,9 +146,9 @@ impl<'a> Lives<'a> {
         while self.lives.iter().any(|life| life.child.is_some() || life.again.is_some()) {
             let due = self.act()?;
             match self.news.recv_timeout(due.saturating_sub(self.start.elapsed()).max(Duration::from_micros(1))) {
-                Ok(News::Line(id, line)) => self.lived.processes[id].hear(&line),
-                Ok(News::Error(id, line)) => self.lived.processes[id].errors.push(line),
-                Ok(News::Closed(id)) => {
+                Ok(Event::Line(id, line)) => self.lived.processes[id].hear(&line),
+                Ok(Event::Error(id, line)) => self.lived.processes[id].errors.push(line),
+                Ok(Event::Closed(id)) => {
                     self.lives[id].open -= 1;
                     if self.lives[id].open == 0 {
                         self.ended(id);
@@ -264,9 +264,9 @@ impl<'a> Lives<'a> {
             std::thread::spawn(move || {
                 for line in BufReader::new(stream).lines().map_while(Result::ok) {
                     // The receiver is gone only when the run is over.
-                    let _ = send.send(if is_error { News::Error(id, line) } else { News::Line(id, line) });
+                    let _ = send.send(if is_error { Event::Error(id, line) } else { Event::Line(id, line) });
                 }
-                let _ = send.send(News::Closed(id));
+                let _ = send.send(Event::Closed(id));
             });
         }
         Ok(())

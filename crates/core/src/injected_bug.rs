@@ -1,10 +1,10 @@
-//! Bugs to plant: mistakes that somebody could make in a tool, and that its tests have to find (`crates/canaries`).
+//! Bugs to inject: mistakes that somebody could make in a tool, and that its tests have to find (`crates/canaries`).
 //!
-//! Where one belongs, the code asks whether it is there: `section.round == self.round || planted(Bug::LateCounts) && ..`. Without the feature
+//! Where one belongs, the code asks whether it is there: `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the feature
 //! `canaries` of the crate that asks, the answer is a constant, false, and nothing is left of the question. Only a crate outside the workspace
 //! may switch the feature on, for Cargo gives a crate the features that anybody in a build wants of it; `xtask tidy` looks after that.
 
-/// Declares the bugs of a crate: `Bug`, `planted`, and with the feature `canaries` also `plant`.
+/// Declares the bugs of a crate: `Bug`, `injected`, and with the feature `canaries` also `inject`.
 ///
 /// ```text
 /// heardof_core::bugs! {
@@ -37,7 +37,7 @@ macro_rules! bugs {
         /// Whether this bug is there.
         #[cfg(not(feature = "canaries"))]
         #[inline(always)]
-        pub(crate) const fn planted(_: Bug) -> bool {
+        pub(crate) const fn injected(_: Bug) -> bool {
             false
         }
 
@@ -46,29 +46,29 @@ macro_rules! bugs {
         const _: () = {
             let mut k = 0;
             while k < Bug::ALL.len() {
-                assert!(!planted(Bug::ALL[k]));
+                assert!(!injected(Bug::ALL[k]));
                 k += 1;
             }
         };
 
         #[cfg(feature = "canaries")]
-        pub use planting::{plant, planted};
+        pub use injecting::{inject, injected};
 
         #[cfg(feature = "canaries")]
-        mod planting {
+        mod injecting {
             use super::Bug;
             use std::sync::atomic::{AtomicUsize, Ordering};
 
             const NOTHING: usize = usize::MAX;
-            static PLANTED: AtomicUsize = AtomicUsize::new(NOTHING);
+            static INJECTED: AtomicUsize = AtomicUsize::new(NOTHING);
 
-            /// Plants a bug everywhere in this program, in the place of the last one.
-            pub fn plant(bug: Option<Bug>) {
-                PLANTED.store(bug.map_or(NOTHING, |bug| bug as usize), Ordering::Relaxed);
+            /// Injects a bug everywhere in this program, in the place of the last one.
+            pub fn inject(bug: Option<Bug>) {
+                INJECTED.store(bug.map_or(NOTHING, |bug| bug as usize), Ordering::Relaxed);
             }
             /// Whether this bug is there.
-            pub fn planted(bug: Bug) -> bool {
-                PLANTED.load(Ordering::Relaxed) == bug as usize
+            pub fn injected(bug: Bug) -> bool {
+                INJECTED.load(Ordering::Relaxed) == bug as usize
             }
         }
     };

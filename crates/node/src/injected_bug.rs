@@ -1,4 +1,4 @@
-//! Bugs to plant: mistakes that somebody could make here, and that a simulation has to find (`crates/canaries`).
+//! Bugs to inject: mistakes that somebody could make here, and that a simulation has to find (`crates/canaries`).
 
 use heardof_core::{Mailbox, Pid};
 
@@ -76,7 +76,7 @@ heardof_core::bugs! {
 /// To whom a message of `from` is credited.
 #[inline(always)]
 pub(crate) fn credited<M>(from: Pid, mailbox: &Mailbox<M>, n: usize) -> Pid {
-    if planted(Bug::DuplicateCounts) && mailbox.has_heard(from) {
+    if injected(Bug::DuplicateCounts) && mailbox.has_heard(from) {
         return Pid::all(n).find(|q| !mailbox.has_heard(*q)).unwrap_or(from);
     }
     from
