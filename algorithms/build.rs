@@ -1,7 +1,8 @@
 //! Writes a wrong variant for each patch, as a module with the original's text changed, and a table of all texts.
 //!
-//! A patch is what `diff -U1` prints. Its first line names the original. In the variant the type is called like the patch:
-//! `last_voting_no_majority.patch` makes `LastVotingNoMajority` of `LastVoting`.
+//! A patch is what `diff -U1` prints. In the variant the type is called like the patch:
+//! `last_voting_no_majority.patch` makes `LastVotingNoMajority` of `LastVoting`. The lines above the patch are items, such as `WHY`,
+//! that the module has besides that text.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -15,10 +16,14 @@ fn main() {
     for folder in ["newcomer", "published"] {
         let mut modules = String::new();
         for (name, patch) in files(&source.join(folder), "patch") {
-            let text = variant(&source, &name, &read(&patch)).unwrap_or_else(|why| panic!("{}: {why}", patch.display()));
+            let content = read(&patch);
+            let (items, changes) = content.split_at(content.find("--- ").unwrap_or(0));
+            let text = variant(&source, &name, changes).unwrap_or_else(|why| panic!("{}: {why}", patch.display()));
             let path = target.join(format!("{name}.rs"));
             write(&path, &text);
-            modules += &format!("#[path = {path:?}]\npub mod {name};\npub use {name}::{};\n", type_of(&name));
+            let module = target.join(format!("{name}.module.rs"));
+            write(&module, &format!("{text}\n{items}"));
+            modules += &format!("#[path = {module:?}]\npub mod {name};\npub use {name}::{};\n", type_of(&name));
             texts.push((format!("{folder}/{name}"), path));
         }
         write(&target.join(format!("{folder}.rs")), &modules);
@@ -32,7 +37,7 @@ fn main() {
 
 /// The text of the variant `name`.
 fn variant(source: &Path, name: &str, patch: &str) -> Result<String, String> {
-    let original = patch.lines().next().and_then(|line| line.strip_prefix("--- ")).ok_or("the first line names no original")?;
+    let original = patch.lines().next().and_then(|line| line.strip_prefix("--- ")).ok_or("no line names the original")?;
     let patch = diffy::Patch::from_str(patch).map_err(|error| error.to_string())?;
     let text = diffy::apply(&read(&source.join(original)), &patch).map_err(|error| format!("does not fit {original} any more: {error}"))?;
     Ok(renamed(&text, &type_of(original.trim_end_matches(".rs")), &type_of(name)))

@@ -8,13 +8,18 @@ use heardof::prelude::Pid;
 
 pub use heardof_algorithms::{LastVoting, OneThirdRule, SlotVoting, last_voting, one_third_rule, slot_voting};
 
-/// The algorithm of a file, which has its name unless another one is given.
+/// The algorithm of a file.
 macro_rules! text {
     ($name:literal) => {
-        text!($name, $name)
+        Text::new($name, heardof_algorithms::text($name))
     };
-    ($name:literal, $file:literal) => {
-        Text::new($name, heardof_algorithms::text($file))
+}
+
+/// A wrong variant, with its name on the command line.
+macro_rules! wrong {
+    ($name:literal, $folder:ident::$file:ident) => {
+        Text::new($name, heardof_algorithms::text(concat!(stringify!($folder), "/", stringify!($file))))
+            .wrong(heardof_algorithms::$folder::$file::WHY)
     };
 }
 
@@ -73,41 +78,30 @@ const ALGORITHMS: &[Text] = &[
 
 /// Published wrong variants.
 const PUBLISHED: &[Text] = &[
-    text!("ate_low_threshold", "published/ate_low_threshold")
-        .wrong("T is lowered by α in the condition on the thresholds: agreement breaks from α = 3 on, with n = 12 and T = E = 11"),
-    text!("ben_or_silent_heard", "published/ben_or_silent_heard").wrong("halted processes count as heard although they are silent"),
-    text!("ben_or_two_votes", "published/ben_or_two_votes").wrong("two votes are needed to adopt a value"),
-    text!("byzantine_ben_or_lemma8", "published/byzantine_ben_or_lemma_8")
-        .wrong("Byzantine Ben-Or, who voted leaves at most n/2 reporters of the other value (Lemma 8): (n + t)/2 if t > 1"),
-    text!("k_set_flood_min_early", "published/k_set_flood_min_early")
-        .wrong("decides while f crashes may still leave more than k values: a round early where k divides f"),
-    text!("last_voting_any_value", "published/last_voting_any_value")
-        .wrong("the coordinator proposes any estimate instead of one with the largest timestamp"),
-    text!("last_voting_deaf_followers", "published/last_voting_deaf_followers")
-        .wrong("the liveness predicate does not make anybody hear the coordinator"),
-    text!("last_voting_forgets_timestamp", "published/last_voting_forgets_timestamp").wrong("adopting a proposal leaves no timestamp"),
-    text!("last_voting_no_majority", "published/last_voting_no_majority").wrong("one acknowledgement is taken for a majority"),
-    text!("last_voting_published", "published/last_voting_published")
-        .wrong("the safety invariant is not inductive in Propose, Acknowledge and Decide"),
-    text!("lattice_agreement_half", "published/lattice_agreement_half")
-        .wrong("decides on a proposal that half of the processes have: a majority is needed, for two halves need not meet"),
-    text!("otr_forgetful_stage", "published/otr_forgetful_stage").wrong("the third invariant forgets the estimates and is not inductive"),
-    text!("otr_vacuous", "published/otr_vacuous").wrong("the liveness predicate is satisfied by no heard-of set"),
-    text!("otr_weak_most_often", "published/otr_weak_most_often")
-        .wrong("the value only has to satisfy the declared post-condition of most-often: the smallest received will do"),
-    text!("short_last_voting_slow", "published/short_last_voting_slow")
-        .wrong("the phase is round / 4 although a phase has three rounds: safe, but good phases need not decide"),
-    text!("two_phase_commit_published", "published/two_phase_commit_published").wrong("the invariant is not inductive in Votes"),
-    text!("two_phase_commit_timeout", "published/two_phase_commit_timeout").wrong("the manager commits without n votes"),
+    wrong!("ate_low_threshold", published::ate_low_threshold),
+    wrong!("ben_or_silent_heard", published::ben_or_silent_heard),
+    wrong!("ben_or_two_votes", published::ben_or_two_votes),
+    wrong!("byzantine_ben_or_lemma8", published::byzantine_ben_or_lemma_8),
+    wrong!("k_set_flood_min_early", published::k_set_flood_min_early),
+    wrong!("last_voting_any_value", published::last_voting_any_value),
+    wrong!("last_voting_deaf_followers", published::last_voting_deaf_followers),
+    wrong!("last_voting_forgets_timestamp", published::last_voting_forgets_timestamp),
+    wrong!("last_voting_no_majority", published::last_voting_no_majority),
+    wrong!("last_voting_published", published::last_voting_published),
+    wrong!("lattice_agreement_half", published::lattice_agreement_half),
+    wrong!("otr_forgetful_stage", published::otr_forgetful_stage),
+    wrong!("otr_vacuous", published::otr_vacuous),
+    wrong!("otr_weak_most_often", published::otr_weak_most_often),
+    wrong!("short_last_voting_slow", published::short_last_voting_slow),
+    wrong!("two_phase_commit_published", published::two_phase_commit_published),
+    wrong!("two_phase_commit_timeout", published::two_phase_commit_timeout),
 ];
 
 /// The mistakes of newcomers.
 const NEWCOMER: &[Text] = &[
-    text!("otr_forgets_decision", "newcomer/otr_forgets_decision")
-        .wrong("the invariant holds once somebody decided, and forgets to say so"),
-    text!("otr_half", "newcomer/otr_half").wrong("more than n/2 processes are enough for it, where more than 2n/3 are needed"),
-    text!("otr_no_quorum", "newcomer/otr_no_quorum")
-        .wrong("the invariant says that decisions agree, and not that a quorum holds the value"),
+    wrong!("otr_forgets_decision", newcomer::otr_forgets_decision),
+    wrong!("otr_half", newcomer::otr_half),
+    wrong!("otr_no_quorum", newcomer::otr_no_quorum),
 ];
 
 /// The algorithms as the program `heardof` knows them.

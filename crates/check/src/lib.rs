@@ -38,5 +38,5 @@ mod text;
 pub use counterexample::{Counterexample, Round};
 pub use induct::{InductionFigures, InductionReport, induction};
 pub use options::{CheckError, Options, Values};
-pub use run::{Figures, Progress, Report, Violation, check, check_until, least_room};
+pub use run::{Figures, Progress, Report, Violation, check, check_reporting, check_until, least_room};
 pub use sift::{Sifted, sift};

@@ -88,15 +88,13 @@ impl Report {
 
 /// News of a running check.
 #[derive(Clone, Copy, Debug)]
-pub struct Progress<'a> {
+pub struct Progress {
     /// The number of processes being looked at.
     pub n: usize,
     /// First configurations done.
     pub done: usize,
     /// Of so many.
     pub total: usize,
-    /// What this number of processes has shown, now that all of it is done and more are to come: violations as the report will have them.
-    pub found: &'a [Violation],
 }
 
 /// Who begins with what, for every first configuration.
@@ -181,8 +179,8 @@ pub(crate) fn phases(a: &Algorithm) -> Result<Phases, CheckError> {
     Ok(Phases { good, any: rules(a, None, 0)? })
 }
 
-/// Checks `machine`; `progress` is called after every first configuration, and when a number of processes is done.
-pub fn check(machine: &dyn Machine, options: &Options, progress: &(dyn Fn(Progress<'_>) + Sync)) -> Result<Report, CheckError> {
+/// Checks `machine`; `progress` is called after every first configuration.
+pub fn check(machine: &dyn Machine, options: &Options, progress: &(dyn Fn(Progress) + Sync)) -> Result<Report, CheckError> {
     check_until(machine, options, progress, &AtomicBool::new(false))
 }
 
@@ -190,7 +188,18 @@ pub fn check(machine: &dyn Machine, options: &Options, progress: &(dyn Fn(Progre
 pub fn check_until(
     machine: &dyn Machine,
     options: &Options,
-    progress: &(dyn Fn(Progress<'_>) + Sync),
+    progress: &(dyn Fn(Progress) + Sync),
+    late: &AtomicBool,
+) -> Result<Report, CheckError> {
+    check_reporting(machine, options, progress, &|_| {}, late)
+}
+
+/// As [`check_until`]. `on_violation` gets the violations of one number of processes before the next number begins.
+pub fn check_reporting(
+    machine: &dyn Machine,
+    options: &Options,
+    progress: &(dyn Fn(Progress) + Sync),
+    on_violation: &dyn Fn(&Violation),
     late: &AtomicBool,
 ) -> Result<Report, CheckError> {
     let a = machine.algorithm();
@@ -233,10 +242,8 @@ pub fn check_until(
         if cases.peek().is_some_and(|(next, _)| next.n > n) {
             let mut found = smallest_of_each(outcomes.iter().flat_map(|outcome| &outcome.violations).cloned().collect());
             found.retain(|violation| !told.contains(violation));
-            if !found.is_empty() {
-                progress(Progress { n, done: tasks.len(), total: tasks.len(), found: &found });
-                told.extend(found);
-            }
+            found.iter().for_each(on_violation);
+            told.extend(found);
         }
     }
     let fine = outcomes.iter().all(|outcome| outcome.violations.is_empty());
@@ -295,7 +302,7 @@ struct Worker<'a> {
 }
 
 impl Shared<'_> {
-    fn run(&self, progress: &(dyn Fn(Progress<'_>) + Sync)) -> Result<Vec<Outcome>, CheckError> {
+    fn run(&self, progress: &(dyn Fn(Progress) + Sync)) -> Result<Vec<Outcome>, CheckError> {
         let (done, stop) = (Mutex::new(0), AtomicBool::new(false));
         let tasks = self.tasks.iter().take_while(|_| !stop.load(Ordering::Relaxed));
         let work = |kept: &mut Option<_>, task: &Task| -> Result<Option<Outcome>, CheckError> {
@@ -308,7 +315,7 @@ impl Shared<'_> {
             stop.fetch_or(self.options.hurry && !outcome.violations.is_empty(), Ordering::Relaxed);
             let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
             *done += 1;
-            progress(Progress { n: size.n, done: *done, total: self.tasks.len(), found: &[] });
+            progress(Progress { n: size.n, done: *done, total: self.tasks.len() });
             Ok(Some(outcome))
         };
         Ok(heardof_parallel::map(self.options.threads, tasks, || Ok(None), work)?.into_iter().flatten().collect())

@@ -180,7 +180,7 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
 fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let bar = spinner(args.json);
-    let news = |p: heardof_check::Progress<'_>| {
+    let news = |p: heardof_check::Progress| {
         bar.set_message(format!("{}: n = {}, {} of {} first configurations", entry.name, p.n, p.done, p.total))
     };
     let print = |v: &Violation| print_violation(entry, v, &command(entry.argument(), args, v.run.n));
@@ -198,12 +198,9 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
         &*entry.machine
     };
     let (report, shown, waiting) = showing(&show, &|found| {
-        let progress = |p: heardof_check::Progress<'_>| {
-            news(p);
-            // Nobody listens any more only when the check is over.
-            p.found.iter().for_each(|violation| _ = found.send(violation.clone()));
-        };
-        within(args.time_limit, &|late| heardof_check::check_until(machine, &options, &progress, late))
+        // The receiver lasts as long as the check.
+        let send = |violation: &Violation| _ = found.send(violation.clone());
+        within(args.time_limit, &|late| heardof_check::check_reporting(machine, &options, &news, &send, late))
     });
     bar.finish_and_clear();
     if report.is_err() {

@@ -1,7 +1,7 @@
 //! Specification functions as values: what `#[spec]` and `#[problem]` register.
 
 use crate::heard_of::HeardOf;
-use crate::ir::{Speaks, SpecKind};
+use crate::ir::{Algorithm, Speaks, SpecKind};
 use crate::process::Process;
 use crate::system::System;
 use std::fmt;
@@ -148,4 +148,8 @@ pub trait Specified: Process {
     fn sources() -> Vec<Source>;
     /// The names of the problems.
     fn problems() -> Vec<&'static str>;
+    /// For tools: the whole algorithm as data, if all of its items have their attributes.
+    fn heardof_text() -> Option<Algorithm> {
+        None
+    }
 }

@@ -7,7 +7,7 @@ use std::hash::Hasher;
 
 pub use ::std;
 pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
-pub use heardof_core::ir::{Boundary, Field, SpecKind};
+pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_core::process::State;
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Value};
@@ -92,3 +92,23 @@ impl<T: Value> Part for T {
         self.is_there()
     }
 }
+
+/// `TextOf::<P>::heardof_text()` is the inherent function if `P` has a text, and that of [`NoText`] otherwise.
+pub struct TextOf<P>(P);
+
+impl<P: heardof_core::Described> TextOf<P> {
+    /// The algorithm as data.
+    pub fn heardof_text() -> Option<Algorithm> {
+        heardof_core::describe::<P>().ok()
+    }
+}
+
+/// See [`TextOf`].
+pub trait NoText {
+    /// Nothing.
+    fn heardof_text() -> Option<Algorithm> {
+        None
+    }
+}
+
+impl<P> NoText for TextOf<P> {}

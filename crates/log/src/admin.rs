@@ -13,9 +13,10 @@ use std::time::Duration;
 
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Replicas that change are asked again after so long, and so often.
+/// The pause before a request is repeated.
 const PAUSE: Duration = Duration::from_millis(20);
-const TIMES: usize = 1000;
+/// How long a change may take, counting pauses and time-outs.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often a closed connection is tried again.
 const RECONNECTS: usize = 25;
 
@@ -104,23 +105,40 @@ impl Admin {
         if known.is_empty() {
             known = self.members()?.list.iter().filter_map(Location::of).collect();
         }
-        let mut others = known.into_iter().map(|location| location.clients).chain([self.address.clone()]).cycle();
-        let mut at = self.address.clone();
-        for _ in 0..TIMES {
-            match ask(&self.access, &at, question) {
-                Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
-                    (Some(members), _) if is_so(&members) => return Ok(members),
-                    (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
-                    (_, Some(("ask", leader))) => at = leader.parse().unwrap_or(at),
-                    // It has just begun to change.
-                    _ => {}
-                },
-                Err(_) => at = others.next().unwrap_or(at),
-            }
-            std::thread::park_timeout(PAUSE);
-        }
-        Err(io::Error::new(io::ErrorKind::TimedOut, "the change was not decided in time; is a majority of the replicas up?"))
+        let others = known.into_iter().map(|location| location.clients).collect();
+        repeat(&self.address, others, |at| ask(&self.access, at, question), is_so)
     }
+}
+
+/// Repeats a request until the members are as wished. It follows referrals to the leader, and tries another replica after an error.
+fn repeat(
+    first: &Address,
+    others: Vec<Address>,
+    mut ask: impl FnMut(&Address) -> io::Result<String>,
+    is_so: impl Fn(&Members) -> bool,
+) -> io::Result<Members> {
+    let mut others = others.into_iter().chain([first.clone()]).cycle();
+    let (mut at, mut waited) = (first.clone(), Duration::ZERO);
+    while waited < CHANGE_TIMEOUT {
+        match ask(&at) {
+            Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
+                (Some(members), _) if is_so(&members) => return Ok(members),
+                (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
+                (_, Some(("ask", leader))) => at = leader.parse().unwrap_or(at),
+                // The change has just begun.
+                _ => {}
+            },
+            Err(error) => {
+                if error.kind() == io::ErrorKind::TimedOut {
+                    waited += PATIENCE;
+                }
+                at = others.next().unwrap_or(at);
+            }
+        }
+        std::thread::park_timeout(PAUSE);
+        waited += PAUSE;
+    }
+    Err(io::Error::new(io::ErrorKind::TimedOut, "the change was not decided in time; is a majority of the replicas up?"))
 }
 
 /// Who the replicas are, as one of them knows it.
@@ -145,4 +163,21 @@ pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::
 /// If nobody answers, or it is refused.
 pub fn remove(access: &Access, client_address: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
     Admin::new(access, client_address.into()).remove(&peer.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_at_a_frozen_leader_fails_in_time() {
+        let follower: Address = "127.0.0.1:1".parse().expect("an address");
+        let mut timeouts = 0;
+        let ask = |at: &Address| {
+            timeouts += u32::from(*at != follower);
+            if *at == follower { Ok("ask 127.0.0.1:2".into()) } else { Err(io::ErrorKind::TimedOut.into()) }
+        };
+        assert_eq!(repeat(&follower, vec![], ask, |_| true).expect_err("no leader answers").kind(), io::ErrorKind::TimedOut);
+        assert_eq!(PATIENCE * timeouts, CHANGE_TIMEOUT);
+    }
 }

@@ -42,7 +42,8 @@ pub(crate) enum Listener {
 pub(crate) struct Inbox {
     address: SocketAddr,
     tag: Tag,
-    accepted: Receiver<Accepted>,
+    /// Locked only so that `Clients` is `Sync`.
+    accepted: Mutex<Receiver<Accepted>>,
     /// Becomes readable with each connection. A node has only one waker, which belongs to its application.
     signal: UdpSocket,
 }
@@ -84,7 +85,7 @@ impl Listener {
             Listener::Own(listener) => listener.accept(),
             Listener::Shared(inbox) => {
                 while inbox.signal.recv(&mut [0]).is_ok() {}
-                inbox.accepted.try_recv().map_err(|_| ErrorKind::WouldBlock.into())
+                inbox.accepted.lock().unwrap_or_else(PoisonError::into_inner).try_recv().map_err(|_| ErrorKind::WouldBlock.into())
             }
         }
     }
@@ -105,7 +106,7 @@ impl Inbox {
         let Entry::Vacant(place) = services.entry(tag) else { return Err(ErrorKind::AddrInUse.into()) };
         let (sender, accepted) = sync_channel(BACKLOG);
         place.insert((sender, socket));
-        Ok(Inbox { address, tag, accepted, signal })
+        Ok(Inbox { address, tag, accepted: Mutex::new(accepted), signal })
     }
 }
 

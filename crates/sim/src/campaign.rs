@@ -5,10 +5,9 @@ use crate::faults::{FaultKind, Fired};
 use crate::injected_bug::{Bug, injected};
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::run::{Outcome, Task, run};
+use crate::run::{Outcome, Task, run_with};
 use crate::task::is_true;
 use crate::told::first;
-use heardof_core::describe::{Described, describe};
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::process::{Process, State};
 use heardof_core::program::InForce;
@@ -24,7 +23,7 @@ pub struct Choices<P: Specified> {
     pub of_size: Map<usize, Possible<P>>,
     /// What has to hold of the inputs of all processes together.
     initial: Vec<Spec<P>>,
-    passes_on: bool,
+    pub(crate) passes_on: bool,
 }
 
 /// How often inputs are drawn anew that an instance must not begin with.
@@ -54,12 +53,9 @@ impl<P: Specified> Choices<P> {
         Choices { of_size, initial, passes_on: true }
     }
     /// Processes are told the outputs of others only where the text claims that these are equal, or nothing that rests on it.
-    pub fn heeding_text(self) -> Choices<P>
-    where
-        P: Described,
-    {
+    pub fn heeding_text(self) -> Choices<P> {
         // A text that cannot be read is refused by whoever registers it.
-        let passes_on = describe::<P>().map_or(true, |algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
+        let passes_on = P::heardof_text().is_none_or(|algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
     }
 
@@ -76,7 +72,7 @@ impl<P: Specified> Choices<P> {
             let drawn = (0..DRAWS).map(|_| draw()).find(|inputs| may_begin(&self.initial, inputs, &parameters));
             drawn.or_else(|| some_inputs(&self.initial, plan.n, inputs, &parameters)).expect("parameters without inputs are left out")
         };
-        Task { inputs: (0..plan.slots).map(one).collect(), parameters, passes_on: self.passes_on, told: RefCell::default() }
+        Task { inputs: (0..plan.slots).map(one).collect(), parameters, told: RefCell::default() }
     }
 }
 
@@ -149,7 +145,7 @@ pub struct Judged {
 
 /// Runs a plan and judges it.
 pub fn judged<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>) -> Judged {
-    let outcome = run(&plan, &choices.task(&plan), oracle);
+    let outcome = run_with(&plan, &choices.task(&plan), choices.passes_on, oracle);
     judge(plan, outcome)
 }
 
@@ -295,14 +291,14 @@ impl Tally {
 /// Runs a plan and judges it, whatever the algorithm.
 type Judging<'a> = Box<dyn Fn(Plan) -> Judged + 'a>;
 
-fn judging<P: Described>(choices: &Choices<P>) -> Judging<'_> {
+fn judging<P: Specified>(choices: &Choices<P>) -> Judging<'_> {
     let oracle = Oracle::<P>::default();
     Box::new(move |plan| judged(plan, choices, &oracle))
 }
 
 /// Runs seeds, on several threads; the sum does not depend on how many. `going` is asked before each run whether to go on, with how many
 /// there were.
-pub fn campaign<P: Described>(
+pub fn campaign<P: Specified>(
     swarm: &Swarm,
     choices: &Choices<P>,
     seeds: std::ops::Range<u64>,
@@ -334,7 +330,7 @@ fn campaign_of<'a>(
 }
 
 /// The smallest plan found that still fails in the same way: fewer faults, instances, processes.
-pub fn shrink<P: Described>(plan: &Plan, what: What, choices: &Choices<P>) -> Judged {
+pub fn shrink<P: Specified>(plan: &Plan, what: What, choices: &Choices<P>) -> Judged {
     shrink_of(plan, what, &choices.of_size.keys().iter().copied().collect::<Vec<_>>(), &judging(choices))
 }
 

@@ -34,6 +34,7 @@ pub trait Member: Engine {
 pub struct Inputs<'a, P: Process> {
     me: usize,
     task: &'a Task<P>,
+    passes_on: bool,
     decided: Vec<bool>,
     /// How many are not.
     open: usize,
@@ -42,10 +43,10 @@ pub struct Inputs<'a, P: Process> {
 }
 
 /// Process `k` of a run.
-pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, k: usize) -> Box<dyn Member + 'a> {
-    let node = Node::new(Config { passes_on: task.passes_on, ..config(plan, k, 0) }).expect("a plan has processes and a time-out");
+pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, passes_on: bool, k: usize) -> Box<dyn Member + 'a> {
+    let node = Node::new(Config { passes_on, ..config(plan, k, 0) }).expect("a plan has processes and a time-out");
     let open = plan.slots as usize;
-    Box::new(Hosted { node, app: Inputs { me: k, task, decided: vec![false; open], open, halted: Set::new() } })
+    Box::new(Hosted { node, app: Inputs { me: k, task, passes_on, decided: vec![false; open], open, halted: Set::new() } })
 }
 
 impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
@@ -69,7 +70,7 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
         self.node.recover(instance, entry, &mut self.app)
     }
     fn forget(&mut self, config: Config) {
-        self.node = Node::new(Config { passes_on: self.app.task.passes_on, ..config }).expect("as before");
+        self.node = Node::new(Config { passes_on: self.app.passes_on, ..config }).expect("as before");
         self.app.decided.fill(false);
         self.app.halted = Set::new();
         self.app.open = self.app.decided.len();

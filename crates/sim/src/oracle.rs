@@ -14,7 +14,6 @@ pub use bound::Bound;
 use crate::injected_bug::{Bug, injected};
 use crate::liveness::terminates;
 use crate::task::is_true;
-use heardof_core::describe::{Described, describe};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::transfer::of_outputs;
 use heardof_core::ir::{Speaks, SpecKind};
@@ -101,7 +100,7 @@ impl<P: Process> std::fmt::Debug for Oracle<P> {
     }
 }
 
-impl<P: Described> Default for Oracle<P> {
+impl<P: Specified> Default for Oracle<P> {
     fn default() -> Oracle<P> {
         let of = |wanted: SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
         let may_block = |k| P::Rounds::visit(k, &mut Default::default(), MayBlock);
@@ -112,7 +111,7 @@ impl<P: Described> Default for Oracle<P> {
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
         // A text that cannot be read is refused by whoever registers it.
-        let of_outputs = describe::<P>().map_or_else(|_| vec![], |algorithm| of_outputs(&algorithm));
+        let of_outputs = P::heardof_text().map_or_else(Vec::new, |algorithm| of_outputs(&algorithm));
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         Oracle { properties, told, safety, liveness, stages, enforces }
     }

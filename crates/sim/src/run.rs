@@ -91,7 +91,12 @@ enum Event {
 
 /// Runs a plan.
 pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
-    let members = (0..plan.n).map(|k| member(plan, task, k)).collect();
+    run_with(plan, task, true, oracle)
+}
+
+/// `passes_on` is that of [`heardof_node::Config`].
+pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, passes_on: bool, oracle: &Oracle<P>) -> Outcome {
+    let members = (0..plan.n).map(|k| member(plan, task, passes_on, k)).collect();
     let judge = |instance: usize, recordings: &[Recording], alive: &[bool]| {
         let mut findings = oracle.judge(&task.inputs[instance], &task.parameters, recordings, alive);
         // One instance of each run: it is executed once more.
@@ -106,7 +111,11 @@ pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Out
 
 /// Runs a plan and hands out what the processes recorded of one instance, and who survived.
 pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
-    let members = (0..plan.n).map(|k| member(plan, task, k)).collect();
+    recordings_with(plan, task, true, instance)
+}
+
+pub(crate) fn recordings_with<P: Specified>(plan: &Plan, task: &Task<P>, passes_on: bool, instance: usize) -> (Vec<Recording>, Vec<bool>) {
+    let members = (0..plan.n).map(|k| member(plan, task, passes_on, k)).collect();
     let kept = RefCell::new(vec![]);
     let keep = |judged: usize, recordings: &[Recording], _: &[bool]| {
         if judged == instance {

@@ -12,8 +12,6 @@ pub struct Task<P: Process> {
     pub inputs: Vec<Vec<P::Input>>,
     /// The parameters of all instances.
     pub parameters: P::Parameters,
-    /// Whether decided processes tell their outputs to those that come late.
-    pub passes_on: bool,
     /// What applications are told while it runs: which instance, whose application, the outputs.
     pub told: RefCell<Vec<(InstanceId, Pid, P)>>,
 }

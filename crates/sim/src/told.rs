@@ -51,7 +51,7 @@ mod tests {
         // Two instances; who is told what of which.
         let judged = |told: &[(u64, usize, u64)]| {
             let told = told.iter().map(|(instance, p, v)| (*instance, Pid::new(*p), OneThirdRule { x: 9, decision: Some(*v) }));
-            let task = Task { inputs: vec![vec![1, 2, 2]; 2], parameters: (), passes_on: true, told: told.collect::<Vec<_>>().into() };
+            let task = Task { inputs: vec![vec![1, 2, 2]; 2], parameters: (), told: told.collect::<Vec<_>>().into() };
             broken(&task, &Oracle::<OneThirdRule<u64>>::default())
         };
         assert_eq!(judged(&[(0, 0, 2), (0, 2, 2), (1, 1, 1), (0, 0, 2)]), [], "instances may differ, and who comes back is told again");

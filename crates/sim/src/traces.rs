@@ -4,7 +4,7 @@ use crate::campaign::Choices;
 use crate::machine::FINGERPRINT;
 use crate::oracle::Recording;
 use crate::plan::Plan;
-use crate::run::recordings;
+use crate::run::recordings_with;
 use heardof_core::Pid;
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Trace};
@@ -12,7 +12,7 @@ use heardof_core::trace::{Header, Trace};
 /// Runs a plan again, and returns a trace for each process, and who survived. How a trace ends is not recorded.
 pub fn traces<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>) {
     let task = choices.task(plan);
-    let (recorded, alive) = recordings(plan, &task, instance);
+    let (recorded, alive) = recordings_with(plan, &task, choices.passes_on, instance);
     let inputs = &task.inputs[instance];
     let headers = Pid::all(plan.n).map(|p| Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()]));
     (headers.zip(recorded).map(|(header, recording)| trace(header, recording)).collect(), alive)

@@ -70,6 +70,9 @@ pub struct Store {
     appeared: Appeared,
 }
 
+// No score of a sorted set is NaN.
+impl Eq for Store {}
+
 /// By which commands the log goes: 0 if there were none, 1 if it has only those of commit 4b19c3d. Nothing in a snapshot tells these two from each other.
 #[derive(Clone, Copy, Debug, Default)]
 struct Version(u32);

@@ -287,6 +287,9 @@ impl Rounds<TextProcess> for TextRounds {
 
 #[diagnostic::do_not_recommend]
 impl Specified for TextProcess {
+    fn heardof_text() -> Option<Algorithm> {
+        Self::read()
+    }
     fn specs() -> Vec<Spec<Self>> {
         let program = program();
         let run = |k: usize, speaks| -> SpecFn<Self> {

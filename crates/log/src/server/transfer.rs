@@ -18,6 +18,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 
 /// After so long without a part the same replica is called anew, and then another one, in nanoseconds.
@@ -129,7 +130,7 @@ pub(crate) struct StateSender {
     /// What it has asked for ends here, and what it was sent.
     asked: u64,
     pub sent: u64,
-    pieces: Receiver<(u64, Vec<u8>)>,
+    pieces: Mutex<Receiver<(u64, Vec<u8>)>>,
     /// Pieces that were sent, to be used again.
     spare: Sender<Vec<u8>>,
 }
@@ -140,7 +141,7 @@ impl StateSender {
         let (spare, spares) = channel();
         let (source, id, from) = (source.clone(), source.id, range.start);
         std::thread::spawn(move || source.write(from, &sender, &spares));
-        StateSender { id, to, asked: range.end, sent: from, pieces, spare }
+        StateSender { id, to, asked: range.end, sent: from, pieces: pieces.into(), spare }
     }
 
     /// The receiver asks for more. False: not for what follows.
@@ -155,7 +156,7 @@ impl StateSender {
         let before = out.len();
         while self.waits()
             && out.len() < ENOUGH
-            && let Ok((place, piece)) = self.pieces.try_recv()
+            && let Ok((place, piece)) = unlocked(&mut self.pieces).try_recv()
         {
             out.extend_from_slice(&piece);
             self.sent = place;
@@ -196,7 +197,7 @@ pub(crate) struct StateReceiver {
     /// To the thread; `None`: nothing more comes.
     pieces: Option<Sender<Vec<u8>>>,
     /// Pieces that are read, to be used again.
-    spare: Receiver<Vec<u8>>,
+    spare: Mutex<Receiver<Vec<u8>>>,
     /// `None` in the end: it cannot be read.
     reads: JoinHandle<Option<Read>>,
     /// What the digest is to be.
@@ -225,7 +226,7 @@ impl StateReceiver {
             }
             Some((before, reader, digest))
         });
-        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], pieces: Some(pieces), spare, reads, digest: 0 }
+        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], pieces: Some(pieces), spare: spare.into(), reads, digest: 0 }
     }
 
     /// The next range to ask for, if there is room for it.
@@ -254,7 +255,7 @@ impl StateReceiver {
     }
 
     fn pass_on(&mut self) {
-        let piece = std::mem::replace(&mut self.piece, room(&self.spare));
+        let piece = std::mem::replace(&mut self.piece, room(unlocked(&mut self.spare)));
         // A thread that has ended says in the end that it could not read something.
         self.pieces.as_ref().map(|pieces| pieces.send(piece));
     }
@@ -295,6 +296,11 @@ pub(super) fn free<T: Send + 'static>(what: Option<T>) {
     if let Some(what) = what {
         std::thread::spawn(move || drop(what));
     }
+}
+
+/// Receivers are in a mutex only so that a `Server` is `Sync`.
+fn unlocked<T>(receiver: &mut Mutex<T>) -> &T {
+    receiver.get_mut().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

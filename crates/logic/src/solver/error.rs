@@ -13,11 +13,6 @@ pub enum SolverError {
         /// The package it is in.
         package: &'static str,
     },
-    /// There is no z3, and none could be fetched.
-    NotFetched {
-        /// Why not.
-        reason: String,
-    },
     /// The program could not be started.
     NotStarted {
         /// The program.
@@ -76,10 +71,6 @@ impl fmt::Display for SolverError {
             SolverError::NotFound { program, package } => {
                 write!(f, "the solver `{program}` is not on the PATH; two lines install and check it:\n    ")?;
                 write!(f, "sudo apt-get install {package}\n    {program} --version")
-            }
-            SolverError::NotFetched { reason } => {
-                write!(f, "there is no z3 here (4.8.12 or newer), and {reason}; one of these installs it:\n    ")?;
-                write!(f, "sudo apt-get install z3\n    pip install z3-solver")
             }
             SolverError::NotStarted { program, reason } => write!(f, "the solver `{program}` does not start: {reason}"),
             SolverError::NoVersion { program, said } => {

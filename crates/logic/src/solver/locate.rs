@@ -32,7 +32,11 @@ fn find() -> Result<String, SolverError> {
     // Python takes a while to say where its programs are.
     let on_path = std::iter::once_with(|| "z3".to_string());
     let found = on_path.chain(files(places())).find(runs).or_else(|| files(of_python()).find(runs));
-    found.map_or_else(|| fetched().map_err(|reason| SolverError::NotFetched { reason }), Ok)
+    let missing = |why| {
+        let help = "one of these installs it:\n    sudo apt-get install z3\n    pip install z3-solver";
+        SolverError::NotStarted { program: "z3".into(), reason: format!("there is no z3 here (4.8.12 or newer), and {why}; {help}") }
+    };
+    found.map_or_else(|| fetched().map_err(missing), Ok)
 }
 
 /// Where a z3 may be that is not on the PATH.

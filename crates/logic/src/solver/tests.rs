@@ -9,7 +9,7 @@ fn with_solvers(options: &Options, test: impl Fn(&mut Solver)) {
     for choice in [Choice::Z3, Choice::Cvc5] {
         match Solver::start(&choice, options) {
             Ok(mut solver) => test(&mut solver),
-            Err(error @ (SolverError::NotFound { .. } | SolverError::NotFetched { .. })) => not_tested(error),
+            Err(error @ (SolverError::NotFound { .. } | SolverError::NotStarted { .. })) => not_tested(error),
             Err(error) => panic!("{error}"),
         }
     }

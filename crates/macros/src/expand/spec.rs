@@ -40,6 +40,11 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #(#rounds)* #specs }
                 fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::std::vec![#(#sources),*] }
                 fn problems() -> ::heardof::__private::std::vec::Vec<&'static str> { ::heardof::__private::std::vec![#(#names),*] }
+                fn heardof_text() -> ::heardof::__private::std::option::Option<::heardof::__private::Algorithm> {
+                    #[allow(unused_imports)]
+                    use ::heardof::__private::NoText as _;
+                    ::heardof::__private::TextOf::<Self>::heardof_text()
+                }
             }
         })
     })
