@@ -52,5 +52,5 @@ fn count(engine: &Path, target: &Path, instances: u64) -> Result<u64, String> {
         .map_err(|e| format!("valgrind: {e}"))?;
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     let collected = said.lines().find_map(|line| line.split_once("Collected : ")?.1.trim().parse().ok());
-    collected.filter(|_| output.status.success()).ok_or_else(|| format!("expected `Collected : NUMBER` of callgrind, found:\n{said}"))
+    collected.filter(|_| output.status.success()).ok_or_else(|| format!("expected `Collected : NUMBER` from callgrind, found:\n{said}"))
 }

@@ -18,9 +18,9 @@ Usage: cargo run -p xtask -- <COMMAND>
 
 Commands:
   tidy    Tests the architecture invariants; prints each violation as `file:line: what`, exit 1 if there is any
-  solver  Makes sure that there is an SMT solver: z3 of the PATH, else one that pip fetches into target/solver
-  instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the bar, 3 without valgrind
-  production  Builds heardof-store into target/production: first one that counts what replicas do, then one laid out for it (10 minutes)
+  solver  Makes sure that there is an SMT solver: z3 on the PATH, else one that pip fetches into target/solver
+  instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the limit, 3 without valgrind
+  production  Builds heardof-store into target/production with profile-guided optimization (10 minutes)
   earlier Builds heardof-store of the earliest release, for the test of an upgrade, and prints its path
   help    Prints this
 
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
     match std::env::args().nth(1).as_deref() {
         Some("tidy") => match tidy::run(&root) {
             Ok(findings) if findings.is_empty() => {
-                println!("tidy: nothing to say");
+                println!("tidy: no findings");
                 ExitCode::SUCCESS
             }
             Ok(findings) => {
@@ -56,11 +56,11 @@ fn main() -> ExitCode {
         },
         Some("instructions") => match instructions::run(&root) {
             Ok(Measured::Kept(each)) => {
-                println!("instructions: {each} a decided instance of LastVoting, three processes together, 1 000 in flight");
+                println!("instructions: {each} per decided instance of LastVoting, three processes together, 1 000 in flight");
                 ExitCode::SUCCESS
             }
             Ok(Measured::Broken(each, bar)) => {
-                println!("instructions: {each} a decided instance, more than the {bar} that are to be kept");
+                println!("instructions: {each} per decided instance, above the limit of {bar}");
                 ExitCode::from(1)
             }
             Ok(Measured::NoValgrind) => {

@@ -35,14 +35,14 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     let counting = target.join("counting");
     let (counts, storage) = (counting.join("counts"), counting.join("storage"));
     let merge = merger()?;
-    println!("production: builds replicas that count what they do (minutes)");
+    println!("production: building instrumented replicas (takes minutes)");
     build(root, &counting, &format!("-Cprofile-generate={}", counts.display()))?;
     // What the build has run of its own was counted, too.
     let _ = fs::remove_dir_all(&counts);
     let folder = counting.join("production");
     for (program, path) in [(Program::Store, folder.join("heardof-store")), (Program::Peer, folder.join("examples").join("peer"))] {
         for (storage, with) in [(None, "without"), (Some(&*storage), "with")] {
-            println!("production: {} at work, {with} disks", path.display());
+            println!("production: profiling {}, {with} disks", path.display());
             teach(program, &path, storage)?;
         }
     }
@@ -50,7 +50,7 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     let _ = fs::remove_dir_all(&storage);
     let profile = counting.join("profile");
     finish(Command::new(merge).arg("merge").arg("-o").arg(&profile).arg(&counts))?;
-    println!("production: builds them again, knowing that (minutes)");
+    println!("production: rebuilding with the profile (takes minutes)");
     build(root, &target, &format!("-Cprofile-use={}", profile.display()))?;
     Ok(target.join("production").join("heardof-store"))
 }
@@ -128,7 +128,7 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), St
     for replica in &mut replicas.0 {
         let status = replica.wait().map_err(|error| format!("{}: {error}", path.display()))?;
         if !status.success() {
-            return Err(format!("{}: expected it to end when it is asked to, found {status}", path.display()));
+            return Err(format!("{}: expected a clean exit on request, found {status}", path.display()));
         }
     }
     Ok(())
@@ -144,7 +144,7 @@ fn connect(address: SocketAddr) -> Result<TcpStream, String> {
         std::thread::sleep(PAUSE);
         TcpStream::connect(address)
     });
-    let client = calls.find_map(Result::ok).ok_or(format!("{address}: nobody answers"))?;
+    let client = calls.find_map(Result::ok).ok_or(format!("{address}: cannot connect to the replica"))?;
     client.set_nodelay(true).and_then(|()| client.set_read_timeout(Some(PATIENCE))).map_err(|error| format!("{address}: {error}"))?;
     Ok(client)
 }

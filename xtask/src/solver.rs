@@ -12,7 +12,7 @@ const OLDEST: [u32; 3] = [4, 8, 12];
 /// Says which z3 will be used, after fetching one into `target/solver` if need be.
 pub fn run(root: &Path) -> Result<String, String> {
     if let Some(version) = version("z3").filter(|v| *v >= OLDEST) {
-        return Ok(format!("z3 {} of the PATH", text(version)));
+        return Ok(format!("z3 {} on the PATH", text(version)));
     }
     let folder = root.join("target").join("solver");
     let own = fetch::program(&folder);

@@ -97,14 +97,14 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
     (
         "Instant::now",
         &["crates/net/", "crates/cli/", "crates/campaign/src/main.rs", "crates/logic/src/clock.rs", "crates/prove/examples/"],
-        "time is an argument below the drivers",
+        "only drivers read the clock; below them, time is an argument",
     ),
     (
         "Command::new(",
         &["crates/cli/", "crates/logic/src/solver/", "crates/certify/src/script.rs", "crates/canaries/src/tools.rs"],
         "only the command line and the solvers' drivers start processes",
     ),
-    ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, and nothing may depend on them but what people say of time"),
+    ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, so use them only for calendar time"),
     ("todo!(", &[], "no placeholders"),
 ];
 
@@ -186,7 +186,7 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
         let ours = name.starts_with("heardof");
         let core = file.starts_with("crates/core/");
         if (ours && !allowed.contains(&name)) || core {
-            findings.push(Finding { file: file.into(), line: k + 1, what: format!("`{name}` is not among its arrows in ARCHITECTURE.md") });
+            findings.push(Finding { file: file.into(), line: k + 1, what: format!("ARCHITECTURE.md allows no dependency on `{name}`") });
         }
     }
     findings
@@ -247,7 +247,7 @@ fn packaged(file: &str, text: &str) -> Vec<Finding> {
     let out = "../".repeat(inside.split('/').count() + 1);
     let ours = text.lines().enumerate().take_while(|(_, line)| !line.starts_with("#[cfg(test)]"));
     let taken = ours.filter(|(_, line)| (line.contains("include_") || line.starts_with("#[path")) && line.contains(&out));
-    taken.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "is outside of the package".into() }).collect()
+    taken.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "includes a file outside the package".into() }).collect()
 }
 
 /// The documents every reader looks for.

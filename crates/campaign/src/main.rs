@@ -14,46 +14,46 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// Random algorithms against checker, prover and certificate checker.
+/// Tests the checker, the prover and the certificate checker on random algorithms.
 ///
-/// Each number (a seed) is a text. What the tools say of it must fit together: what is proved holds for n = 1..3 and in simulated runs,
-/// what is refuted is a step of the interpreter, certificates are accepted, and reduction changes no verdict.
-/// A text that shows a fault is made short and printed.
+/// Each seed generates an algorithm. The tools must agree on it: proved claims hold for n = 1..3 and in simulated runs,
+/// the interpreter can replay counterexamples, certificates are accepted, and reduction changes no verdict.
+/// An algorithm that exposes a fault is shrunk and printed.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof-campaign",
     after_help = "Examples:
   cargo run --release -p heardof-campaign -- --minutes 10             # ten minutes, from seed 0
-  cargo run --release -p heardof-campaign -- --seed 815 --cases 1     # text 815 again
-  cargo run --release -p heardof-campaign -- target/campaign/815.rs   # a text that was kept
+  cargo run --release -p heardof-campaign -- --seed 815 --cases 1     # repeat seed 815
+  cargo run --release -p heardof-campaign -- target/campaign/815.rs   # a saved algorithm
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]
 struct Arguments {
-    /// Texts to judge instead of random ones.
+    /// Files with algorithms to test instead of random ones.
     files: Vec<PathBuf>,
     /// The first seed.
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// So many texts at most.
+    /// The maximum number of algorithms.
     #[arg(long)]
     cases: Option<u64>,
-    /// For so long at most.
+    /// The time limit, in minutes.
     #[arg(long, default_value_t = 10)]
     minutes: u64,
-    /// The most that the prover may take for one condition, in milliseconds.
+    /// The prover's time limit for one condition, in milliseconds.
     #[arg(long, default_value_t = 300)]
     timeout: u64,
     /// Folders with algorithms to mutate, instead of those of this project.
     #[arg(long)]
     from: Vec<PathBuf>,
-    /// Where short texts that show a fault are kept.
+    /// The folder for shrunk algorithms that expose a fault.
     #[arg(long, default_value = "target/campaign")]
     keep: PathBuf,
-    /// Stop at the first fault, and leave the text as it is.
+    /// Stop at the first fault, and do not shrink the algorithm.
     #[arg(long)]
     first: bool,
-    /// Print every text before it is judged.
+    /// Print every algorithm before it is tested.
     #[arg(long)]
     print: bool,
 }
@@ -170,10 +170,10 @@ impl Campaign {
         let words: String = fault.kind.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
         let file = self.arguments.keep.join(format!("{name}_{words}.rs"));
         match std::fs::create_dir_all(&self.arguments.keep).and_then(|()| std::fs::write(&file, short)) {
-            Ok(()) => println!("again: cargo run --release -p heardof-campaign -- {}", file.display()),
+            Ok(()) => println!("reproduce: cargo run --release -p heardof-campaign -- {}", file.display()),
             Err(error) => println!("{}: {error}", file.display()),
         }
-        println!("the whole text: cargo run --release -p heardof-campaign -- --print --cases 1 --seed {name}\n");
+        println!("the algorithm before shrinking: cargo run --release -p heardof-campaign -- --print --cases 1 --seed {name}\n");
     }
 }
 

@@ -127,7 +127,7 @@ pub fn canaries() -> Vec<Canary> {
             "any-value",
             "The coordinator proposes any estimate, not one with the latest timestamp.",
         ),
-        Canary::text::<published::LastVotingForgetsTimestamp<u64>>("timestamp-lost", "Who adopts a proposal does not note in which phase."),
+        Canary::text::<published::LastVotingForgetsTimestamp<u64>>("timestamp-lost", "A process adopts a proposal without its timestamp."),
         Canary::text::<UniformVotingKeepsVote<u64>>("vote-stays", "The vote of the last phase is not reset."),
     ];
     Bug::ALL.iter().map(|bug| Canary::injected(*bug)).chain(texts).collect()
@@ -184,7 +184,7 @@ pub fn of_kind(kind: FaultKind) -> OfKind {
         FaultKind::Misdirected => Bug::DamageIsTheEnd,
         // Nothing needs to be injected: the disk breaks its promise, and that is noticed.
         FaultKind::LostSync | FaultKind::Rollback | FaultKind::TotalLoss => {
-            let canary = Canary { name: "trust", says: "A process believes its disk.", is_belief: true, ..Canary::nothing::<Tosses>() };
+            let canary = Canary { name: "trust", says: "A process trusts its disk.", is_belief: true, ..Canary::nothing::<Tosses>() };
             return OfKind { kind, canary, besides: &[FaultKind::Restart, FaultKind::RestartStorm] };
         }
     };

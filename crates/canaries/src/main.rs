@@ -30,10 +30,10 @@ fn main() -> ExitCode {
     hunt.everywhere();
     hunt.by_kind();
     if hunt.failed.is_empty() {
-        println!("each is found in at least 1 % of {seeds} seeds, and nothing where nothing is wrong");
+        println!("each bug is found in at least 1 % of {seeds} seeds, and no run fails without a bug");
         return ExitCode::SUCCESS;
     }
-    println!("NOT AS IT SHOULD BE: {}", hunt.failed.join(", "));
+    println!("NOT AS EXPECTED: {}", hunt.failed.join(", "));
     println!("reproduce: cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds {seeds} {}", hunt.failed.join(" "));
     ExitCode::FAILURE
 }

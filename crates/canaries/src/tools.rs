@@ -51,11 +51,11 @@ impl Injected {
     }
     fn says(self) -> &'static str {
         match self {
-            Injected::Nothing => "No text may show a fault.",
+            Injected::Nothing => "No algorithm may expose a fault.",
             Injected::Check(bug) => bug.says(),
             Injected::Prove(bug) => bug.says(),
             Injected::Simulate(bug) => bug.says(),
-            Injected::Certify => "Counts, values and phases do not meet in certificates.",
+            Injected::Certify => "The certificate checker rejects formulas that mix counts, values and phases.",
         }
     }
     /// In the place of what was injected before.
@@ -104,15 +104,15 @@ fn look(judge: &Judge, files: &[String]) -> Result<Hunt, String> {
 }
 
 const HELP: &str = "\
-Injects a bug in the tools, and looks for a text that shows it.
+Injects a bug in the tools, and searches for an algorithm that exposes it.
 
 Usage: tool-canaries [CONDITIONS] [BUG]... [FILE.rs]...
 
-CONDITIONS is the most to judge for one bug, 2000 unless said. Without BUG it is all of them, one after the other, which takes minutes.
+CONDITIONS limits the conditions tested per bug (default: 2000). Without BUG, all bugs are injected in turn, which takes minutes.
 
 Example: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000 option-is-natural
 
-Exit codes: 0 each was found; 1 one was not, or something was where nothing is injected; 2 usage or environment.";
+Exit codes: 0 all bugs were found; 1 a bug was missed, or a fault appeared without an injected bug; 2 usage or environment.";
 
 fn main() -> ExitCode {
     let mut words = std::env::args().skip(1).peekable();
@@ -124,7 +124,7 @@ fn main() -> ExitCode {
     let (files, names): (Vec<String>, Vec<String>) = words.partition(|word| word.ends_with(".rs"));
     let known: Vec<&str> = Injected::all().into_iter().map(Injected::name).collect();
     if let Some(name) = names.iter().find(|name| !known.contains(&name.as_str())) {
-        eprintln!("`{name}` is none of {}", known.join(", "));
+        eprintln!("unknown bug `{name}`; expected one of {}", known.join(", "));
         return ExitCode::from(2);
     }
     let injected: Vec<Injected> =
@@ -172,9 +172,9 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     match child.wait().map_err(|error| error.to_string())?.code() {
         Some(0) => Ok(true),
         Some(1) => Ok(false),
-        Some(_) => Err(format!("{}: cannot be hunted; run it alone to see why", injected.name())),
+        Some(_) => Err(format!("{}: the search failed; run this bug alone to see why", injected.name())),
         None => {
-            tell(injected, conditions, Some("a signal ends the program".into()));
+            tell(injected, conditions, Some("the program was killed by a signal".into()));
             Ok(!matches!(injected, Injected::Nothing))
         }
     }

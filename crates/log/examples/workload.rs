@@ -71,7 +71,7 @@ struct Host<'a> {
 impl Host<'_> {
     /// Replicas tell each other of the log as they like: here in memory.
     fn catch_up(&mut self) {
-        const POISON: &str = "nobody panics while he holds it";
+        const POISON: &str = "no thread panics while it holds the lock";
         if self.me > 0 {
             let mut own = self.behind[self.me].lock().expect(POISON);
             if let Some(state) = own.state.take() {

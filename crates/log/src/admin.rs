@@ -48,7 +48,7 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     let silent = || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
     let answer = answer.map_err(|error| if error.kind() == io::ErrorKind::WouldBlock { silent() } else { error })?;
     let text = answer.get(4 + 1 + 8..).unwrap_or_default();
-    String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("expected a text"))
+    String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
 }
 
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.

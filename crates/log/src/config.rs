@@ -83,7 +83,7 @@ impl Config {
             return Err(format!("expected as many client addresses as peer addresses, found {clients} and {peers}"));
         }
         if self.me >= peers {
-            return Err(format!("expected a replica below {peers}, which is the number of addresses, found me = {}", self.me));
+            return Err(format!("expected a replica index below {peers}, which is the number of addresses, found me = {}", self.me));
         }
         let mut all: Vec<Location> = vec![];
         for (k, (peers, clients)) in self.peer_addresses.iter().cloned().zip(self.client_addresses.iter().cloned()).enumerate() {

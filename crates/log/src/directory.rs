@@ -136,7 +136,7 @@ impl Directory {
     pub(crate) fn open(folder: Option<&Path>, given: Vec<Location>) -> Result<Directory, NetError> {
         let mut directory = Directory { file: folder.map(|folder| folder.join("addresses")), ..Directory::default() };
         if let Some(path) = directory.file.clone().filter(|path| path.exists()) {
-            let wrong = || io::Error::other(format!("expected the format `{FORMAT}`; without this file the configured addresses count"));
+            let wrong = || io::Error::other(format!("expected the format `{FORMAT}`; delete this file to use the configured addresses"));
             let read = std::fs::read_to_string(&path).and_then(|text| directory.read(&text).ok_or_else(wrong));
             read.map_err(|error| NetError::File { path, error })?;
         }

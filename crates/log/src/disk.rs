@@ -159,7 +159,7 @@ fn prepare(folder: &Path, number: u64, parts: &Receiver<()>) -> io::Result<File>
         let mut file = OpenOptions::new().write(true).create(true).truncate(false).open(&path)?;
         file.set_len(file.metadata()?.len().min(ROOM))?;
         for _ in 0..PARTS {
-            parts.recv().map_err(|_| io::Error::other("nobody needs it any more"))?;
+            parts.recv().map_err(|_| io::Error::other("the new journal is no longer needed"))?;
             beside(&mut file, &[0; ZEROS])?;
         }
         file.sync_all()?;
@@ -216,7 +216,7 @@ impl Open {
         self.file.seek(SeekFrom::Start(self.at))?;
         self.file.write_all(bytes)?;
         // One that fails is never repeated: the system may have thrown away what it could not write, and say that all is well.
-        self.file.sync_data().map_err(|error| io::Error::other(format!("it does not say that it has written: {error}")))?;
+        self.file.sync_data().map_err(|error| io::Error::other(format!("cannot sync the journal to disk: {error}")))?;
         self.at += bytes.len() as u64;
         Ok(())
     }
@@ -252,7 +252,7 @@ impl Disk {
         let mut length = 0;
         if let Some(number) = snapshots.last() {
             let path = path("snapshot", *number);
-            let of_another = Refusal::Damaged { at: 0, why: "the snapshot is of another state machine" };
+            let of_another = Refusal::Damaged { at: 0, why: "the snapshot belongs to another state machine" };
             length = reader.snapshot(&owner, &path).map_err(fail)?.and_then(|length| length.ok_or(of_another)).map_err(refused(path))?;
         }
         let first = snapshots.last().copied().unwrap_or(0);

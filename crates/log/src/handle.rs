@@ -162,10 +162,10 @@ impl<S: State> Log<S> {
         let mut bytes = ENCODED.take();
         let refused = |why| Pending::known(Err(Error::Refused(why)));
         if let Err(error) = rmp_serde::encode::write(&mut bytes, &command) {
-            return refused(format!("the command cannot be written down: {error}"));
+            return refused(format!("the command cannot be serialized: {error}"));
         }
         if bytes.len() > MAX_PROPOSAL {
-            return refused(format!("the command has {} bytes, and the log takes at most {MAX_PROPOSAL}", bytes.len()));
+            return refused(format!("the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}", bytes.len()));
         }
         let (sender, pending) = Pending::new();
         self.0.0.propose(&bytes, sender, wakes);

@@ -356,7 +356,7 @@ impl Reading {
     pub(crate) fn end(self) -> Result<Past, Refusal> {
         let Reading { mut past, known, entries } = self;
         for (slot, said) in entries {
-            match said.ok_or(Refusal::Damaged { at: 0, why: "an entry is no vote and no decision" })? {
+            match said.ok_or(Refusal::Damaged { at: 0, why: "an entry is neither a vote nor a decision" })? {
                 Said::Decided(batch) => _ = past.decided.insert(slot, batch),
                 Said::Voted(vote) if known.iter().any(|slots| slots.contains(&slot)) => _ = past.decided.insert(slot, vote.x),
                 Said::Voted(vote) => _ = past.votes.insert(slot, vote),

@@ -198,7 +198,7 @@ impl Admission {
         protocol: F,
     ) -> Result<Served, NetError> {
         let (mut parts, mut members) = self.open(config, machine, protocol)?;
-        let mut me = self.place(&members).ok_or_else(|| problem(self.own.name(), "it has been removed from the replicas"))?;
+        let mut me = self.place(&members).ok_or_else(|| problem(self.own.name(), "this replica was removed from the cluster"))?;
         let mut directory = self.directory(config)?;
         loop {
             members.list.extend((self.standing == Standing::Learner).then(|| self.own.member(0)));

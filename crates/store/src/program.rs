@@ -22,21 +22,21 @@ Usage: heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--stor
        heardof-store --recover FOLDER --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..
 
-  --id           which of the replicas this is, from 0
-  --peers        where the replicas reach each other: HOST:PORT, or NAME=HOST:PORT for one that may move.
+  --id           the index of this replica in the address lists, from 0
+  --peers        the addresses for traffic between replicas: HOST:PORT, or NAME=HOST:PORT for a replica that may move.
                  A replica without a name is named by its address, so OLD=NEW moves it
-  --clients      where they let clients in
-  --storage      the folder in which this replica keeps what it must not forget
-  --config       a file that says all this; what is on the command line, too, counts
-  --join         become one more replica; one that is there lets clients in at this address, and the other addresses are those of the new one
-  --follow       the same as a learner, which serves clients, does not vote and has no folder
-  --members      list the replicas and how far each is behind, as the one with this client address sees them
-  --remove       remove the replica of this name; it ends
-  --recover      after most disks are lost: make the stopped replica in this folder the only member. Its missing writes are lost
-  --password     a file with the password that clients have to say (AUTH), and replicas to each other
+  --clients      the addresses at which the replicas accept clients
+  --storage      the folder for this replica's journals and snapshots
+  --config       a configuration file; options on the command line override it
+  --join         join a cluster through a member's client address; --peers and --clients are the new replica's own addresses
+  --follow       like --join, but as a learner, which serves clients, does not vote and has no folder
+  --members      list the replicas and how far each is behind, as the replica at this client address sees them
+  --remove       remove the replica with this name; it then exits
+  --recover      after most disks are lost: make the stopped replica in this folder the only member. Writes it lacks are lost
+  --password     a file with the password with which clients (AUTH) and replicas authenticate
   --certificates a folder with certificates: all connections are secured (TLS 1.3)
-  --certify      make certificates for these replicas, and an authority for them if the folder has none
-  --timeout      how long a silent leader is waited for [default: 50]
+  --certify      create certificates for these replicas, and a certificate authority if the folder has none
+  --timeout      how long to wait for a silent leader, in milliseconds [default: 50]
   --compare      how often the replicas compare their states, in seconds; 0: never [default: 300]
 
 Example, each in a terminal of its own:
@@ -45,9 +45,11 @@ Example, each in a terminal of its own:
   heardof-store --id 2 ..the same..
   redis-cli -p 6381 set greeting hello
 
-Every replica has the whole state in memory. With --storage a command is answered once it is on the disks of a majority, and all replicas may stop at once.
-Without, one that has stopped learns the state from the others: at least half of them must be there.
-SIGTERM and SIGINT end a replica: it answers what it has taken, and another one leads. What happens is written line by line, for people and programs.
+Every replica has the whole state in memory. With --storage a command is answered once it is on the disks of a majority,
+and all replicas may stop at once. Without it, a restarted replica fetches the state from the others: at least half of all
+replicas must still have it.
+SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over leadership.
+Events are logged to standard output, one per line, as key=value pairs.
 Exit codes: 2 usage, environment, or a state that differs from that of the others";
 
 /// Somebody has asked the program to end.
@@ -95,7 +97,7 @@ impl Given {
         ];
         let mut said = BTreeMap::new();
         for pair in words.chunks(2) {
-            let [name, value] = pair else { return Err(format!("{}: expected something after it; --help shows an example", pair[0])) };
+            let [name, value] = pair else { return Err(format!("{}: expected a value after it; --help shows an example", pair[0])) };
             if !NAMES.contains(&name.as_str()) {
                 return Err(format!("{name}: expected one of {}; --help shows an example", NAMES.join(", ")));
             }
@@ -206,7 +208,7 @@ fn members(admin: &Admin, remove: Option<&String>) -> std::io::Result<()> {
 
 fn serve(config: &Config, start: &Start) -> Result<(), String> {
     for signal in [signal_hook::consts::SIGTERM, signal_hook::consts::SIGINT] {
-        signal_hook::flag::register(signal, ENDS.clone()).map_err(|error| format!("the system does not tell of signals: {error}"))?;
+        signal_hook::flag::register(signal, ENDS.clone()).map_err(|error| format!("cannot install a signal handler: {error}"))?;
     }
     let Config { me, peer_addresses, client_addresses, storage, certificates, secret, .. } = config;
     let starts = Event::info("starts").with("clients", &client_addresses[*me]).with("peers", &peer_addresses[*me]);

@@ -71,7 +71,7 @@ impl Project {
                 let last = way[way.len() - 1];
                 if arrows.contains(&(last, &first[..])) {
                     let names: Vec<&str> = way.iter().chain(&way[..1]).map(|module| module[module.len() - 1].as_str()).collect();
-                    findings.push(Finding { file: file.clone(), line: 1, what: format!("a circle of modules: {}", names.join(" -> ")) });
+                    findings.push(Finding { file: file.clone(), line: 1, what: format!("a cycle of modules: {}", names.join(" -> ")) });
                     break;
                 }
                 for (_, to) in arrows.iter().filter(|(from, to)| *from == last && *to > &first[..]) {
@@ -164,9 +164,9 @@ mod tests {
     fn findings_of_small_crates() {
         let wide = |fields| format!("a: struct S({});", "u8,".repeat(fields));
         let cases = [
-            ("a: use crate::b::B; | b: fn f() { super::a::g() }", "a circle of modules: a -> b -> a"),
-            ("a: | a/x: use crate::b::*; | a/y: | b: use crate::{c, d}; | c: use crate::a::y::Y;", "a circle of modules: a -> b -> c -> a"),
-            ("lib: pub use a::A as Z; | a: use crate::b::B; | b: use crate::Z;", "a circle of modules: a -> b -> a"),
+            ("a: use crate::b::B; | b: fn f() { super::a::g() }", "a cycle of modules: a -> b -> a"),
+            ("a: | a/x: use crate::b::*; | a/y: | b: use crate::{c, d}; | c: use crate::a::y::Y;", "a cycle of modules: a -> b -> c -> a"),
+            ("lib: pub use a::A as Z; | a: use crate::b::B; | b: use crate::Z;", "a cycle of modules: a -> b -> a"),
             ("a: use x::X; | a/x: use super::A;", ""),
             ("a: use crate::b::B; | b: #[deprecated] pub use crate::a::A; #[cfg(test)] mod tests { use crate::a::A; }", ""),
             ("a/mod:", "a module with a folder is `name.rs` beside `name/`"),

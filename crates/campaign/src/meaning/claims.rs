@@ -70,7 +70,7 @@ impl Judged<'_> {
         if found == wanted {
             return Ok(());
         }
-        Err(format!("`{what}` is {wanted}, and its formula {found}, of {:?}, {:?}", scene.system, scene.ho))
+        Err(format!("`{what}` is {wanted}, but its formula is {found}, in {:?}, {:?}", scene.system, scene.ho))
     }
 
     /// The goals of a condition's name, numbers and places aside.
@@ -173,7 +173,7 @@ impl Judged<'_> {
         let wanted = scene.system.now == scene.system.first;
         self.count[usize::from(wanted)] += 1;
         if wanted != found {
-            return Some(Err(format!("`init` gives this: {wanted}, the formulas admit it: {found}, of {:?}", scene.system)));
+            return Some(Err(format!("`init` yields the state: {wanted}, the formulas admit it: {found}, in {:?}", scene.system)));
         }
         for (spec, text) in a.specs.iter().enumerate() {
             let goals = self.goals(&format!("initial/{}", text.name));

@@ -27,7 +27,7 @@ impl Error {
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Error::Failed(why) => write!(f, "the replica does not run: {why}"),
+            Error::Failed(why) => write!(f, "the replica is not running: {why}"),
             Error::Closed => f.write_str("not executed: the replica was closed"),
             Error::Refused(why) => write!(f, "not executed: {why}"),
             Error::Unknown => f.write_str("unknown whether the command was executed"),

@@ -90,7 +90,7 @@ impl<S: State> Machine<S> {
 fn understand<S: State>(version: u16) {
     if version > S::VERSION {
         std::panic::resume_unwind(Box::new(format!(
-            "the log has commands of version {version}, and this program understands those up to {}: start a newer one",
+            "the log has commands of version {version}, but this program supports only versions up to {}: upgrade it",
             S::VERSION
         )));
     }

@@ -43,7 +43,7 @@ impl<T> Pending<T> {
         match self.0 {
             State::Asked(receiver) => receiver.recv().unwrap_or(Err(Error::Unknown)),
             State::Known(answer) => answer,
-            State::Polled(_) | State::Taken => panic!("an answer is awaited or waited for, not both"),
+            State::Polled(_) | State::Taken => panic!("`wait` was called on a `Pending` that was already polled"),
         }
     }
 }
@@ -58,7 +58,7 @@ impl<T> Future for Pending<T> {
             State::Asked(receiver) => receiver.into_future(),
             State::Polled(receiver) => receiver,
             State::Known(answer) => return Poll::Ready(answer),
-            State::Taken => panic!("an answer was polled after it had been taken"),
+            State::Taken => panic!("a `Pending` was polled after it had completed"),
         };
         let answer = Pin::new(&mut receiver).poll(context).map(|answer| answer.unwrap_or(Err(Error::Unknown)));
         if answer.is_pending() {

@@ -68,7 +68,7 @@ impl<S: State> Undo<S> {
 fn execute<S: State>(state: &mut S, command: &[u8], entry: &Entry) -> Result<Result<S::Answer, Error>, String> {
     let command = match rmp_serde::from_slice(command) {
         Ok(command) => command,
-        Err(error) => return Ok(Err(Error::Refused(format!("this program does not understand the command: {error}")))),
+        Err(error) => return Ok(Err(Error::Refused(format!("this program cannot deserialize the command: {error}")))),
     };
     catch_unwind(AssertUnwindSafe(|| state.apply(command, entry))).map(Ok).map_err(|panic| message(&*panic))
 }

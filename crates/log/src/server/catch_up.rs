@@ -217,7 +217,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             match incoming.into_whole() {
                 Some(snapshot) => self.take_snapshot(&snapshot),
-                None => self.events.emit(&Event::warn("snapshot").with("why", "its digest is not what was said")),
+                None => self.events.emit(&Event::warn("snapshot").with("why", "its digest differs from the offered one")),
             }
             // What was decided since then.
             self.ask_for_log(source);
@@ -242,7 +242,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// This replica has the state of another one. The clients of these sessions have commands in it whose answers are lost.
     fn has_state(&mut self, unanswered: Option<Vec<u32>>) {
-        let unanswered = unanswered.expect("a replica with the same state machine has written it");
+        let unanswered = unanswered.expect("the snapshot must come from a replica with the same state machine");
         let Server { connections: Connections { by_session, hang_up, .. }, embedded, .. } = self;
         let clients = unanswered.into_iter().map(|session| by_session.get(session));
         hang_up.extend(clients.filter(|client| !embedded.as_mut().is_some_and(|sessions| sessions.forget(*client))));
@@ -308,7 +308,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     let unanswered = self.replica.adopt(&head, reader);
                     self.has_state(unanswered);
                 }
-                None => self.events.emit(&Event::warn("snapshot").with("why", "it is not what was sent")),
+                None => self.events.emit(&Event::warn("snapshot").with("why", "the received state is incomplete or invalid")),
             }
         }
         self.ask_for_log(fetch.source);

@@ -9,13 +9,13 @@ pub(super) const VERSION: &str = "7.0.0";
 fn figures(of: &Figures, health: &Health) -> [(&'static str, u64, &'static str); 11] {
     [
         ("slots_applied_total", of.applied, "Slots of the log that are applied."),
-        ("replicas", of.replicas as u64, "Replicas, as this one knows."),
-        ("changes_total", of.epoch, "How often the replicas have changed."),
+        ("replicas", of.replicas as u64, "Members of the cluster, as known to this replica."),
+        ("changes_total", of.epoch, "Membership changes."),
         ("leads", of.leads.into(), "1 if this replica leads."),
         ("takes_part", of.takes_part.into(), "1 if this replica votes."),
         ("connections", of.connections as u64, "Connections of clients and replicas."),
-        ("commands_open", of.open, "Commands of this replica's clients that are under way."),
-        ("disk_full_total", of.full_disk, "How often there was no room on the disk."),
+        ("commands_open", of.open, "Commands of this replica's clients that are in flight."),
+        ("disk_full_total", of.full_disk, "How often the disk was full."),
         ("ready", health.is_ready.into(), "1 if this replica has the state and reaches a majority that votes."),
         ("verified_slot", health.verified.unwrap_or(0), "The last slot at which a majority had the state of this replica."),
         ("replicas_differing", health.differing as u64, "Replicas whose state differed from this one's at the last comparison."),
@@ -50,7 +50,7 @@ pub(super) fn page(path: &[u8], of: &Figures, health: &Health) -> String {
                 format!("# HELP heardof_{name} {help}\n# TYPE heardof_{name} {}\nheardof_{name} {value}\n", kind(name))
             });
             let up = by_replica(health, "replica_up", "1 if that replica answers.", |of| Some((of.role != Role::Silent).into()));
-            let behind = by_replica(health, "replica_slots_behind", "Slots that it is behind the furthest replica.", |of| of.behind);
+            let behind = by_replica(health, "replica_slots_behind", "Slots by which that replica lags the furthest.", |of| of.behind);
             ("200 OK", lines.concat() + &up + &behind)
         }
         b"/health" => ("200 OK", "it runs\n".into()),
