@@ -134,7 +134,7 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), St
     Ok(())
 }
 
-/// The first replica leads once the others are there; until then it answers nobody.
+/// The first replica leads once the others are up; until then it answers no client.
 fn connect(address: SocketAddr) -> Result<TcpStream, String> {
     let mut calls = (0..CALLS).map(|_| {
         #[expect(

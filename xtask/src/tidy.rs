@@ -192,7 +192,7 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
     findings
 }
 
-/// Injected bugs are for the crate that hunts them: Cargo gives a crate every feature that anybody in a build wants of it.
+/// Only the crate that searches for injected bugs may enable them: Cargo unifies features across all crates of a build.
 fn injects(file: &str, manifest: &str) -> Vec<Finding> {
     let wants = |line: &str| line.contains("\"canaries\"") || line.contains("heardof-node/canaries");
     let wanting = manifest.lines().enumerate().filter(|(_, line)| wants(line) && !file.starts_with("crates/canaries/"));

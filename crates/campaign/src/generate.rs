@@ -1,8 +1,7 @@
 //! Random algorithms: one file each, as a new user might write it.
 //!
-//! The shape is drawn first (fields, rounds, parameters, requests, who coordinates, whether processes halt), then the functions from what
-//! is in scope. Claims are drawn in `claim`; nearly all that are drawn blindly are false, so that `mutate` and `sieve`
-//! contribute true ones.
+//! The shape is drawn first (fields, rounds, parameters, requests, the coordinator, whether processes halt), then the functions from what
+//! is in scope. Claims are drawn in `claim`; nearly all random claims are false, so `mutate` and `sieve` contribute true ones.
 
 mod claim;
 mod expression;

@@ -84,7 +84,7 @@ fn steps(text: &str, places: &Places) -> Vec<Vec<Edit>> {
             steps.extend(["true", "false", "0", "1", "None", "()"].map(here));
         }
     }
-    // Nobody begins with anything.
+    // Remove the inputs.
     let between = |from: &str, to: &str| text.find(from).and_then(|at| Some(at + from.len()..at + text[at..].find(to)?));
     if let (Some(ty), Some(argument)) = (between("type Input = ", ";"), between("fn init(input: ", ",")) {
         steps.push([ty, argument].map(|range| Edit { range, new: "()".into() }).into());

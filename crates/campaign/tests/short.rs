@@ -16,7 +16,7 @@ fn the_tools_agree_on_random_texts() {
     let judge = match Judge::new(TIMEOUT) {
         Ok(judge) => judge,
         Err(error) => {
-            // Nobody to tell is no reason to fail.
+            // A closed stderr must not fail the test.
             let _ = writeln!(std::io::stderr(), "NOT TESTED: the campaign: {error}");
             return;
         }

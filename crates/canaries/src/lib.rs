@@ -81,7 +81,7 @@ impl Canary {
     }
     fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
-        // A time-out that is too short is so for all instances, and whoever never decides takes long.
+        // A time-out that is too short affects all instances, and an instance that never decides is slow to simulate.
         let slots = if bug == Bug::TimeoutFixed { 1 } else { right.slots };
         Canary { name: bug.name(), says: bug.says(), bug: Some(bug), slots, ..right }
     }

@@ -1,4 +1,4 @@
-//! A short hunt: every canary is found, every kind of fault finds its own and nobody else's, and nothing is found where nothing is wrong.
+//! A short search: every canary is found, every kind of fault finds only its own canary, and no run fails without a bug.
 
 use heardof_canaries::{canaries, of_kind, right};
 use heardof_sim::{FaultKind, Swarm};

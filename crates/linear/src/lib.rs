@@ -18,7 +18,7 @@ pub trait Object {
     fn step(state: &Self::State, input: &Self::Input) -> (Self::State, Self::Output);
 }
 
-/// An operation that somebody has called.
+/// An operation that a client has called.
 #[derive(Clone, Debug)]
 pub struct Operation<O: Object> {
     /// Of which object.
@@ -27,7 +27,7 @@ pub struct Operation<O: Object> {
     pub input: O::Input,
     /// When it was called.
     pub called: u64,
-    /// When it returned, and with what; `None`: nobody knows whether it happened, or ever will.
+    /// When it returned, and its result; `None` if it is unknown whether it took effect, or ever will.
     pub returned: Option<(u64, O::Output)>,
 }
 
@@ -53,7 +53,7 @@ impl Events {
         let calls = operations.iter().enumerate().map(|(k, o)| (o.called, false, k));
         let returns = operations.iter().enumerate().filter_map(|(k, o)| Some((o.returned.as_ref()?.0, true, k)));
         let mut times: Vec<(u64, bool, usize)> = calls.chain(returns).collect();
-        // At the same time calls come first: nobody can say that one followed the other.
+        // At equal times calls sort first, so the operations count as concurrent.
         times.sort_unstable();
         let mut places = vec![(0, 0); operations.len()];
         for (at, (_, returns, k)) in times.iter().enumerate() {
@@ -156,7 +156,7 @@ mod tests {
         }
     }
 
-    /// `w1 0-2` writes 1 from 0 to 2, `r1 1-3` reads 1, `w2 4-` nobody knows.
+    /// `w1 0-2` writes 1 from 0 to 2, `r1 1-3` reads 1, `w2 4-` has an unknown outcome.
     fn history(text: &str) -> Vec<Operation<Register>> {
         let one = |word: &str| {
             let (what, times) = word.trim().split_once(' ').expect("what and when");

@@ -1,5 +1,5 @@
-//! Asking replicas who they are, and having that change. Any of them will do: one that does not lead says who does. If they have a secret
-//! ([`Setup::secret`](crate::Setup)), who asks has to know it.
+//! Queries and changes the membership. Any replica accepts requests: a follower redirects to the leader. If the replicas have a secret
+//! ([`Setup::secret`](crate::Setup)), the caller must know it.
 
 use crate::Location;
 use crate::members::{Member, Members};
@@ -20,7 +20,7 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often a closed connection is tried again.
 const RECONNECTS: usize = 25;
 
-/// What replicas want to see of who asks.
+/// The credentials for admin requests.
 #[derive(Clone, Debug, Default)]
 pub struct Access {
     secret: String,
@@ -28,7 +28,7 @@ pub struct Access {
 }
 
 impl Access {
-    /// Their secret, empty if they have none, and a folder with any certificate of their authority, if connections are secured.
+    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with any certificate from their authority.
     ///
     /// # Errors
     /// If there is no certificate.
@@ -59,7 +59,7 @@ pub struct Admin {
 }
 
 impl Admin {
-    /// Nothing is sent yet.
+    /// Creates a client without connecting.
     pub fn new(access: &Access, address: Address) -> Admin {
         Admin { access: access.clone(), address }
     }
@@ -70,7 +70,7 @@ impl Admin {
         Members::parse(&text).ok_or_else(|| io::Error::other(text))
     }
 
-    /// Where the members and learners are, and how far. Empty if that replica is of a release that does not report it.
+    /// The addresses and lag of members and learners. Empty if that replica's release does not report them.
     pub fn progress(&self) -> io::Result<Vec<Progress>> {
         Ok(Heartbeat::parse(&self.read(&Heartbeat::default().to_string())?).unwrap_or_default().replicas)
     }
@@ -141,26 +141,26 @@ fn repeat(
     Err(io::Error::new(io::ErrorKind::TimedOut, "the change was not decided in time; is a majority of the replicas up?"))
 }
 
-/// Who the replicas are, as one of them knows it.
+/// The members, as the replica at this address knows them.
 ///
 /// # Errors
-/// If nobody answers there.
+/// If no replica answers there.
 pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Members> {
     Admin::new(access, client_address.into()).members()
 }
 
-/// Has a replica taken in, and says who they are then. If one with its address is there already, that is not changed: see [`Member::life`].
+/// Adds a replica and returns the new members. An existing member with the same address stays unchanged: see [`Member::life`].
 ///
 /// # Errors
-/// If nobody answers, or it is refused.
+/// If no replica answers, or the request is refused.
 pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::Result<Members> {
     Admin::new(access, client_address.into()).add(member)
 }
 
-/// Has the replica with this address removed.
+/// Removes the replica with this address.
 ///
 /// # Errors
-/// If nobody answers, or it is refused.
+/// If no replica answers, or the request is refused.
 pub fn remove(access: &Access, client_address: SocketAddr, peer: SocketAddr) -> io::Result<Members> {
     Admin::new(access, client_address.into()).remove(&peer.to_string())
 }

@@ -1,4 +1,4 @@
-//! What a slot of the log decides: commands of clients, in order, and perhaps who is to lead.
+//! The value that a slot of the log decides: client commands, in order, and optionally the next leader.
 //!
 //! ```text
 //!   origin 8 │ number 8 │ lead 2 │ time 8 │ record │ record │ ..
@@ -6,15 +6,17 @@
 //!                                           └ origin:  mark 4   │ origin 8: whose sessions the commands that follow belong to
 //! ```
 //!
-//! **Time.** The log has a clock, by which keys and leases end: the greatest time of the batches that are applied, in milliseconds since 1970. It passes as monotonic clocks
-//! do, whatever clocks on walls show:
+//! **Time.** Keys and leases expire by the log's clock: the greatest time of the applied batches, in milliseconds since 1970. It advances
+//! like a monotonic clock, even if wall clocks jump:
 //!
-//! - A replica that runs proposes the last time that it knows of the log, and what has passed since by its monotonic clock. So a new leader goes on where the last one was.
-//! - One that has started asks another one that runs. If none knows, because the log begins or all have been away, it is what the leader's clock on the wall shows, and
-//!   never less than the log's: so the time for which all were away counts. For the third of a second in which they ask, the clock of the log stands.
-//! - It comes nearer to the clock on the leader's wall by a thousandth of the time that passes.
+//! - A running replica proposes the last log time that it knows, plus the time elapsed on its monotonic clock. So a new leader continues
+//!   where the last one stopped.
+//! - A replica that has just started asks a running one. If none knows the time, because the log is new or all were down, the leader uses
+//!   its wall clock, but never less than the log's time: so the downtime counts. The log's clock stands still for the third of a second in
+//!   which they ask.
+//! - The clock slews toward the leader's wall clock by a thousandth of the elapsed time.
 //!
-//! Logs of earlier versions have the same format, with the time on the leader's wall, and go on from their last.
+//! Logs of earlier versions have the same format, with the leader's wall-clock time, and continue from their last time.
 //!
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
@@ -30,9 +32,9 @@ use std::sync::Arc;
 pub(crate) const HEADER: usize = 26;
 /// Stands where a command has its length.
 const ORIGIN: u32 = u32::MAX;
-/// Nobody is to lead.
+/// The batch names no leader.
 const NOBODY: u16 = u16::MAX;
-/// It holds no commands, but who the replicas are from now on.
+/// The batch holds the new members instead of commands.
 const CHANGE: u16 = u16::MAX - 1;
 
 /// How long a command may be, in bytes: one slot has to have room for it.
@@ -53,7 +55,7 @@ pub enum Record<'a> {
         session: u32,
         /// Which command of the session it is.
         number: u32,
-        /// What the state machine understands.
+        /// The command, encoded for the state machine.
         bytes: &'a [u8],
     },
 }
@@ -70,7 +72,7 @@ pub fn put_command(out: &mut Vec<u8>, session: u32, number: u32, bytes: &[u8]) {
 /// How many bytes [`put_origin`] appends.
 pub(crate) const ORIGIN_LENGTH: usize = 12;
 
-/// Appends whose commands follow.
+/// Appends a record that names the origin of the following commands.
 pub fn put_origin(out: &mut Vec<u8>, origin: u64) {
     out.extend_from_slice(&ORIGIN.to_le_bytes());
     out.extend_from_slice(&origin.to_le_bytes());
@@ -91,7 +93,7 @@ impl Record<'_> {
     }
 }
 
-/// Records, up to the first that is none.
+/// An iterator over records that stops at the first malformed one.
 #[derive(Clone, Debug)]
 pub struct Records<'a>(pub &'a [u8]);
 
@@ -136,7 +138,8 @@ pub(crate) fn whole(records: &[u8], room: usize) -> usize {
 }
 
 impl Batch {
-    /// A batch. `origin` and `number` together belong to no other; `time` is when it was made, in milliseconds since 1970; `records` are what [`put_command`] and [`put_origin`] wrote.
+    /// Creates a batch. The pair of `origin` and `number` must be unique; `time` is the creation time, in milliseconds since 1970;
+    /// `records` is the output of [`put_command`] and [`put_origin`].
     pub fn new(origin: u64, number: u64, lead: Option<Pid>, time: u64, records: &[u8]) -> Batch {
         let mut bytes = vec![0; HEADER];
         bytes.extend_from_slice(records);
@@ -152,13 +155,13 @@ impl Batch {
         Batch((&*bytes).into())
     }
 
-    /// One that says who the replicas are from the next slot on.
+    /// Creates a batch that changes the members from the next slot on.
     pub fn change(origin: u64, number: u64, members: &Members) -> Batch {
         let header = [&origin.to_le_bytes()[..], &number.to_le_bytes(), &CHANGE.to_le_bytes(), &[0; 8]].concat();
         Batch([header, members.to_string().into_bytes()].concat().into())
     }
 
-    /// Who they are, if it is one of those.
+    /// The new members, if this batch is a membership change.
     pub fn changes(&self) -> Option<Members> {
         (self.0[16..18] == CHANGE.to_le_bytes()).then(|| Members::parse(std::str::from_utf8(&self.0[HEADER..]).ok()?)).flatten()
     }
@@ -168,22 +171,22 @@ impl Batch {
         u64::from_le_bytes(bytes)
     }
 
-    /// Who made it.
+    /// The incarnation of the replica that created the batch.
     pub fn origin(&self) -> u64 {
         self.word(0)
     }
 
-    /// Which one of those of its maker.
+    /// The number of the batch among those of its origin.
     pub fn number(&self) -> u64 {
         self.word(8)
     }
 
-    /// When it was made, as its maker's clock said, in milliseconds since 1970.
+    /// The creation time by its origin's clock, in milliseconds since 1970.
     pub fn time(&self) -> u64 {
         self.word(18)
     }
 
-    /// Who is to lead from a window of slots later on.
+    /// The replica that this batch elects. It starts to lead one window of slots later.
     pub fn lead(&self) -> Option<Pid> {
         let lead = u16::from_le_bytes([self.0[16], self.0[17]]);
         (lead < CHANGE).then(|| Pid::new(lead.into()))
@@ -195,12 +198,12 @@ impl Batch {
         Records(if is_change { &[] } else { &self.0[HEADER..] })
     }
 
-    /// All of it.
+    /// The encoded batch.
     pub fn bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// What [`bytes`](Batch::bytes) gave.
+    /// Decodes the output of [`bytes`](Batch::bytes).
     ///
     /// # Errors
     /// If it is too short, or names a leader that no cluster has.

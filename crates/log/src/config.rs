@@ -6,35 +6,35 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// One replica and where the others are.
+/// The settings of one replica, and the addresses of all.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The place of this replica in the lists of addresses.
+    /// The index of this replica in the address lists.
     pub me: usize,
-    /// Where replicas decide slots with each other. Nobody else may reach these addresses, unless there are [certificates](Config::certificates).
+    /// The addresses for consensus traffic. Without [certificates](Config::certificates), they must be reachable only by replicas.
     pub peer_addresses: Vec<Address>,
-    /// Where replicas hand on commands to the leader and fetch what they have missed.
+    /// The addresses at which replicas accept forwarded commands and catch-up requests.
     pub client_addresses: Vec<Address>,
     /// The [names](Location::name) of the replicas, as far as they have any.
     pub names: Vec<Option<String>>,
-    /// After so long without a word from the leader another replica takes its place.
+    /// How long the leader may be silent before another replica takes over.
     pub timeout: Duration,
     /// The folder in which this replica keeps log, votes and snapshots. Without one, commands survive as long as a majority does not crash.
     pub storage: Option<PathBuf>,
-    /// What replicas show each other at the client addresses. Empty: nothing.
+    /// The secret with which replicas authenticate to each other at the client addresses; empty for none.
     pub secret: String,
     /// The folder with this replica's certificate ([`Location::certificate_names`]) and that of the authority: then all connections use TLS.
     pub certificates: Option<PathBuf>,
-    /// The version as which commands are proposed; `None`: [`State::VERSION`](crate::State::VERSION). For an upgrade without a pause, first start every replica with the new program
-    /// and the old version here, and then again without it.
+    /// The version of proposed commands; `None` means [`State::VERSION`](crate::State::VERSION). For a rolling upgrade, first restart every
+    /// replica with the new program and the old version here, then again without it.
     pub propose_as: Option<u16>,
     /// How often the replicas compare their states, by the clock of the log; the same on all of them. Zero: never.
     pub compare_every: Duration,
     /// The thread that a [`Log`](crate::Log) shares with others; `None`: it has its own.
     pub thread: Option<SharedThread>,
-    /// Whether the replica is to end. It answers what it has taken, and hands over if it leads.
+    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands over if it leads.
     pub ends: fn() -> bool,
-    /// Is called with what an operator should know, on the replica's thread.
+    /// Receives events for the operator, on the replica's thread.
     pub on_event: fn(&Event),
 }
 
@@ -58,10 +58,10 @@ impl Config {
         }
     }
 
-    /// The same from lists as a command line has them: `a=db1:7100,b=db2:7100` and `db1:7200,db2:7200`. Names are optional.
+    /// Like [`new`](Config::new), from comma-separated lists: `a=db1:7100,b=db2:7100` and `db1:7200,db2:7200`. Names are optional.
     ///
     /// # Errors
-    /// In words.
+    /// A message, if a list is invalid.
     pub fn parse(me: usize, peers: &str, clients: &str) -> Result<Config, String> {
         let mut config = Config::new(me, vec![], vec![]);
         for peer in peers.split(',').map(str::trim) {
@@ -73,10 +73,10 @@ impl Config {
         config.locations().map(|_| config)
     }
 
-    /// The replicas.
+    /// The names and addresses of the replicas.
     ///
     /// # Errors
-    /// What makes no sense in the lists, in words.
+    /// A message, if the lists are inconsistent.
     pub fn locations(&self) -> Result<Vec<Location>, String> {
         let (peers, clients) = (self.peer_addresses.len(), self.client_addresses.len());
         if peers != clients {
@@ -101,33 +101,34 @@ impl Config {
 /// The part of a [`Config`] that replicas at fixed IP addresses need.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// Which of them this is.
+    /// The index of this replica in the address lists.
     pub me: usize,
-    /// Where they speak with each other.
+    /// The addresses for consensus traffic.
     pub peers: Vec<SocketAddr>,
-    /// Where they let clients in.
+    /// The addresses for clients.
     pub doors: Vec<SocketAddr>,
-    /// How long a silent leader is waited for.
+    /// How long to wait for a silent leader.
     pub timeout: Duration,
-    /// The folder in which this replica keeps what it must not forget. `None`: its memory has to do, and what all lose at once is lost.
+    /// The folder for this replica's durable state. With `None` the state is only in memory, and is lost if all replicas stop at once.
     pub storage: Option<PathBuf>,
-    /// What replicas say to each other at the clients' addresses, so that no client can pass for one; empty: nothing. Not for the addresses of peers:
-    /// nobody else may reach those, unless connections are secured.
+    /// The secret with which replicas authenticate at the client addresses, so that no client can impersonate one; empty for none. It does
+    /// not protect the peer addresses: without TLS, those must be reachable only by replicas.
     pub secret: String,
     /// The folder with the certificate of this replica, by [`certificate_names`], and that of the authority. All connections are secured then: replicas
     /// show each other their certificates, clients see them and need none.
     pub certificates: Option<PathBuf>,
-    /// Whether the replica is to end. It answers what it has taken, and has another one lead before.
+    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands over if it leads.
     pub ends: fn() -> bool,
-    /// Is told what happens.
+    /// Receives events for the operator.
     pub tell: fn(&Event),
 }
 
 impl Setup {
-    /// Fifty milliseconds.
+    /// The default leader time-out, 50 ms.
     pub const TIMEOUT: Duration = Duration::from_millis(50);
 
-    /// Replica `me` of those that speak with each other at `peers`, and let clients in at `doors`: in memory, in a private network, until it is killed.
+    /// Replica `me` of a cluster with the peer addresses `peers` and the client addresses `doors`. It runs in memory, in a private network,
+    /// until it is killed.
     pub fn new(me: usize, peers: Vec<SocketAddr>, doors: Vec<SocketAddr>) -> Setup {
         let (timeout, secret) = (Setup::TIMEOUT, String::new());
         Setup { me, peers, doors, timeout, storage: None, secret, certificates: None, ends: || false, tell: |_| () }

@@ -1,5 +1,5 @@
-//! Where the replicas are. The log decides who they are ([`Members`](crate::Members)); an address is no part of that, so a replica can move
-//! without a majority.
+//! The addresses of the replicas. The log decides the [`Members`](crate::Members) but not their addresses, so a replica can move without a
+//! majority.
 //!
 //! A replica knows addresses from its configuration and from heartbeats. It keeps both in the file `addresses` of its folder:
 //!
@@ -33,8 +33,8 @@ pub struct Location {
     pub clients: Address,
 }
 
-/// What stands for the replica of this name in [`Member::peer`], in its folder and in its certificate. These hold a socket address, so any other
-/// name is mapped to one that no machine has.
+/// The identifier of the named replica in [`Member::peer`], in its folder and in its certificate. These hold a socket address, so any other
+/// name is mapped to an address that no machine has.
 pub fn identity(name: &str) -> SocketAddr {
     let digest = digest_bytes(name.to_ascii_lowercase().as_bytes());
     name.parse().unwrap_or_else(|_| (Ipv6Addr::from(NAMED << 64 | u128::from(digest)), 1).into())
@@ -44,7 +44,7 @@ impl Location {
     /// Reads `NAME=ADDRESS` or `ADDRESS`, and the client address.
     ///
     /// # Errors
-    /// In words.
+    /// A message, if the name or an address is invalid.
     pub fn parse(peers: &str, clients: &str) -> Result<Location, String> {
         let (name, peers) = peers.split_once('=').map_or((None, peers), |(name, peers)| (Some(name.to_string()), peers));
         let location = Location { name, peers: peers.parse()?, clients: clients.parse()? };
@@ -60,7 +60,7 @@ impl Location {
         }
     }
 
-    /// Its name, given or not.
+    /// Its name, or its peer address if it has none.
     pub fn name(&self) -> String {
         self.name.clone().unwrap_or_else(|| self.peers.to_string())
     }
@@ -70,7 +70,7 @@ impl Location {
         identity(&self.name())
     }
 
-    /// What its certificate is for: its identity, and the hosts at which clients call it.
+    /// The names in its certificate: its identity, and the hosts to which clients connect.
     pub fn certificate_names(&self) -> Vec<String> {
         let mut names = vec![holder(self.identity()), self.clients.host(), self.peers.host(), "localhost".into()];
         names.dedup();

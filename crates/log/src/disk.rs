@@ -1,14 +1,15 @@
-//! The disk of a replica: a folder with `journal.7` and what was written after it, `snapshot.7`, the state as of its beginning, and `lock`.
+//! The storage of a replica: a folder with `journal.7` and later journals, `snapshot.7` (the state at the start of that journal), and
+//! `lock`.
 //!
-//! Journals are filled with zeros before they are written: a sync then has nothing to do but to write. While one is written, the next is made.
-//! When they have grown long, the state is written beside the running replica, to a snapshot that belongs to the beginning of the next journal; then what
-//! was before is not needed.
+//! Journals are pre-filled with zeros, so that a sync only has to write data. The next journal is prepared while the current one is in use.
+//! When the journals have grown long, a snapshot for the start of the next journal is written in the background; it makes the older files
+//! obsolete.
 //!
-//! Where there is little room, the log makes do with less: once the disk is full, nothing is prepared or kept to be used again, and snapshots are written so often that
-//! journals take a quarter of what the log had.
+//! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes snapshots often enough that journals take
+//! a quarter of the space that the log had.
 //!
-//! Votes wait for the same disk. So whatever is done beside the replica is done in small parts with pauses; replicas that have begun together write their
-//! snapshots one after the other; and old journals are not removed, which keeps a file system busy for long, but wait as `spare.2` to be written again.
+//! Votes wait for the same disk. So background work runs in small steps with pauses, and replicas that started together stagger their
+//! snapshots. Deleting a journal stalls the file system, so an old one is renamed (`spare.2`) and reused.
 
 use crate::files::ReadsDisk;
 use crate::journal::{Journal, Reading, Write, write_snapshot_file};
@@ -223,7 +224,7 @@ impl Open {
 }
 
 impl Disk {
-    /// Opens the folder, or makes it, and says what is there.
+    /// Opens or creates the folder, and returns what it has stored.
     ///
     /// # Errors
     /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the replica must not take part.
@@ -296,8 +297,8 @@ impl Disk {
         move |error| NetError::Storage { process, path: path.clone(), error }
     }
 
-    /// Begins to write, for a replica with what [`open`](Disk::open) has found. Where the last life ended something may be torn, so a journal of
-    /// its own goes on. On a full disk the replica waits for room: until then it says nothing that it must not forget.
+    /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last write of the previous incarnation may be
+    /// torn, so a new journal begins. On a full disk the replica waits for space, and meanwhile sends nothing that must be durable.
     ///
     /// # Errors
     /// If the disk does not work.
@@ -306,7 +307,7 @@ impl Disk {
         self.number += u64::from(!is_first);
         let path = self.path("journal", self.number);
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).open(path).map_err(self.failed())?;
-        // Nobody waits for a replica that has never lived. There may be no room for so much.
+        // No client waits yet for a replica on its first start. The disk may lack the space for this much.
         let mut room = 0;
         for wanted in if is_first { &[ROOM, FIRST][..] } else { &[FIRST] } {
             match fill(&mut file, *wanted) {
@@ -329,8 +330,9 @@ impl Disk {
         Ok(())
     }
 
-    /// Another journal goes on: the votes that may still be needed come first. Everything else has to be written, or in a snapshot of now. Who waited for a write that
-    /// there was no room for. If there is none for this either, the journal before goes on.
+    /// Switches to a new journal, which starts with the votes that may still be needed. Everything else must already be written, or be in a
+    /// current snapshot. Returns the instances whose write was waiting for space. If there is no space for this either, the old journal
+    /// stays in use.
     fn go_on<S: StateMachine>(&mut self, replica: &mut Replica<S>, (file, room): (File, u64)) -> io::Result<Vec<(InstanceId, u64)>> {
         let Some(open) = &mut self.open else { return Ok(vec![]) };
         let (journal, first) = Journal::new(&self.owner, replica, open.journal.votes().clone());
@@ -344,7 +346,7 @@ impl Disk {
         Ok(waited)
     }
 
-    /// Writes, or waits until there is room. Who waited for it.
+    /// Writes, or waits until there is space. Returns the instances that waited for the write.
     fn write<S: StateMachine>(&mut self, write: Write, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
         let Some(open) = &mut self.open else { return Ok(vec![]) };
         match open.write(&write.bytes) {
@@ -428,10 +430,10 @@ impl Disk {
         self.folder.join(format!("{name}.{number}"))
     }
 
-    /// Makes durable what is new; who waited for it. `now` is in nanoseconds, from any moment on.
+    /// Makes new entries durable and returns the instances that waited for them. `now` is in nanoseconds since any fixed moment.
     ///
     /// # Errors
-    /// If the disk cannot be trusted any more: the replica has to end, and comes back with what can be read.
+    /// If the disk can no longer be trusted: the replica must stop, and restarts with what is readable.
     pub fn sync<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
         let Some(open) = &mut self.open else { return Ok(vec![]) };
         let knows = open.journal.note(replica);
@@ -461,7 +463,7 @@ impl Disk {
         Ok(done)
     }
 
-    /// Goes on in the next journal if this one is used up, or a snapshot is to be written. Who waited for a write that there was no room for.
+    /// Switches to the next journal if this one is full or a snapshot is due. Returns the instances whose write was waiting for space.
     fn change_journal<S: StateMachine>(
         &mut self,
         replica: &mut Replica<S>,

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Write as _};
 
-/// How much it matters.
+/// The severity of an event.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Level {
     /// The replica works as it should.
@@ -11,12 +11,12 @@ pub enum Level {
     Warn,
 }
 
-/// Something that has happened. It is shown in words that programs can read, too: `level=info event=leader slot=17 leader=127.0.0.1:7101`.
+/// An event. It is displayed as key=value pairs: `level=info event=leader slot=17 leader=127.0.0.1:7101`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Event {
-    /// How much it matters.
+    /// Its severity.
     pub level: Level,
-    /// What it is.
+    /// Its name.
     pub event: &'static str,
     /// Its details.
     pub fields: Vec<(&'static str, String)>,
@@ -33,7 +33,7 @@ impl Event {
         Event { level: Level::Warn, ..Event::info(event) }
     }
 
-    /// The same with one more detail.
+    /// Adds a field.
     #[must_use]
     pub fn with(mut self, name: &'static str, value: impl Display) -> Event {
         self.fields.push((name, value.to_string()));
@@ -53,7 +53,7 @@ impl Display for Event {
     }
 }
 
-/// A time as people write it, `2026-12-17T19:09:05.120Z`, from milliseconds since 1970.
+/// Formats milliseconds since 1970 as `2026-12-17T19:09:05.120Z`.
 pub fn date(unix: u64) -> String {
     let (mut day, milliseconds) = (unix / 86_400_000, unix % 86_400_000);
     let (mut year, mut month) = (1970, 0);
@@ -73,7 +73,7 @@ pub fn date(unix: u64) -> String {
     text
 }
 
-/// What an event was called.
+/// The earlier name of [`Event`].
 #[deprecated(note = "renamed to `Event`")]
 pub type News = Event;
 

@@ -1,4 +1,4 @@
-//! Files of the disk, read a batch at a time: of a long one nothing is in memory but what is made of it.
+//! Reads stored files one batch at a time, so that a long file is never in memory as a whole.
 
 use crate::journal::{MARK, Reading, take_snapshot, visit_file};
 use crate::machine::StateMachine;

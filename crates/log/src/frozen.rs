@@ -1,11 +1,11 @@
-//! The state as of a slot, written by a thread once for all replicas of earlier versions that are behind.
+//! A snapshot that a thread writes once for all lagging replicas of earlier versions.
 
 use crate::machine::{Frozen, StateMachine};
 use crate::replica::Replica;
 use crate::snapshot::{PART, Snapshot};
 use std::sync::{Arc, OnceLock};
 
-/// A snapshot that is being written, or is there. It takes memory as long as somebody has a clone.
+/// A snapshot that is being written or is complete. Its memory is freed with the last clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Shared {
     /// Which slot comes next after it.
@@ -34,7 +34,7 @@ impl Shared {
         self.written.get()
     }
 
-    /// Whether nobody writes it any more, and it is not there.
+    /// Whether the writer has ended without completing the snapshot.
     pub(crate) fn is_lost(&self) -> bool {
         Arc::strong_count(&self.written) == 1 && self.get().is_none()
     }

@@ -61,7 +61,8 @@ impl<S: State> std::fmt::Debug for Log<S> {
 }
 
 impl<S: State> Log<S> {
-    /// Starts a replica whose state begins as `S::default()`. The handle is there when the replica takes part, for which it needs a majority of the others.
+    /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part, for which it needs a majority of the
+    /// others.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.
@@ -72,7 +73,7 @@ impl<S: State> Log<S> {
         Log::open_with(config, S::default())
     }
 
-    /// The same for a log that begins with this state; it has to be the same on all replicas.
+    /// Like [`open`](Log::open), with this initial state. It must be the same on all replicas.
     ///
     /// # Errors
     /// As for [`open`](Log::open).
@@ -143,7 +144,7 @@ impl<S: State> Log<S> {
         Log(Arc::new(Handle(queue)))
     }
 
-    /// Has a command executed on all replicas, once. The answer is there when this replica has executed it.
+    /// Executes a command once on every replica. Completes when this replica has executed it.
     ///
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
@@ -151,7 +152,8 @@ impl<S: State> Log<S> {
         self.enqueue(command, true)
     }
 
-    /// Proposes commands in this order. The replica is woken after the last one, so they take fewer slots than one by one. They are no transaction.
+    /// Proposes commands in this order, but not as a transaction. The replica is woken after the last one, so they take fewer slots than
+    /// separate proposals.
     pub fn propose_all(&self, commands: impl IntoIterator<Item = S::Command>) -> Vec<Pending<S::Answer>> {
         let answers = commands.into_iter().map(|command| self.enqueue(command, false)).collect();
         self.0.0.wake();
@@ -185,23 +187,23 @@ impl<S: State> Log<S> {
         self.0.0.ask(Box::new(move |state| {
             let answer =
                 state.and_then(|state| catch_unwind(AssertUnwindSafe(|| read(state))).map_err(|panic| Error::Panicked(message(&*panic))));
-            // Nobody waits for it any more, perhaps.
+            // The caller may have stopped waiting.
             let _ = sender.send(answer);
         }));
         pending
     }
 
-    /// How this replica is doing.
+    /// The current status of this replica.
     pub fn status(&self) -> Status {
         self.0.0.board.status()
     }
 
-    /// Follows how it is doing.
+    /// Subscribes to changes of the status.
     pub fn watch(&self) -> Watch {
         Watch::new(self.0.0.board.clone())
     }
 
-    /// Has another replica lead, if this one does, answers what it has taken, and ends it.
+    /// Stops the replica. It first hands over if it leads, and answers the requests it has accepted.
     pub fn close(&self) -> Pending<()> {
         let (sender, pending) = Pending::new();
         self.0.0.close(Some(sender));

@@ -1,13 +1,13 @@
-//! What a replica must not forget, as bytes of [`heardof_node::storage`].
+//! The durable state of a replica, in the format of [`heardof_node::storage`].
 //!
 //! ```text
 //!   slot s, round r      a vote: what it adopted, and when
 //!   slot s, over         what the slot has decided, where that is not the last vote in it
 //!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote
-//!   lives                who was there when the log began
+//!   lives                the incarnations with which the log began
 //! ```
 //!
-//! So the values of a log are written once. A mark waits for the next vote: whoever has forgotten how far it was finds out.
+//! So each value is written once. A mark is only written with the next vote: a replica that loses it can learn its position again.
 
 mod batches;
 
@@ -35,11 +35,11 @@ const MUCH: usize = 1 << 20;
 /// How many bytes of a snapshot are in one entry.
 const CHUNK: usize = 1 << 20;
 
-/// The writing end.
+/// The writer of a journal.
 #[derive(Debug)]
 pub struct Journal {
     log: Log,
-    /// Who waits for what is written next.
+    /// The instances that wait for the next write.
     waits: Vec<(InstanceId, u64)>,
     /// In which epoch of the replicas.
     epoch: u64,
@@ -57,7 +57,7 @@ pub struct Journal {
     tells_lives: bool,
 }
 
-/// Bytes to be written at once; then whoever waits goes on.
+/// Bytes to write in one piece, and the instances that wait for them.
 #[derive(Debug)]
 pub struct Write {
     /// The bytes.
@@ -66,12 +66,13 @@ pub struct Write {
     waits: Vec<(InstanceId, u64)>,
     /// In which epoch of the replicas: in the next one an instance with the same number waits for votes of its own.
     epoch: u64,
-    /// Then the replica may lead the slots before this one.
+    /// After this write, the replica may lead the slots before this one.
     pub reserves: u64,
 }
 
 impl Write {
-    /// It is durable: the replica may lead further. Who goes on now: instances, and the rounds that they enter.
+    /// Reports the write as durable, so the replica may lead further slots. Returns the instances that resume, and the rounds that they
+    /// enter.
     pub fn done<S: StateMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
         replica.reserve(self.reserves);
         if self.epoch == replica.epoch() { self.waits } else { vec![] }
@@ -92,7 +93,7 @@ fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
 }
 
 impl Journal {
-    /// A journal that goes on where `replica` is, and its first bytes: they go together with a [snapshot](write_snapshot) of now.
+    /// Starts a journal at the position of `replica` and returns its first write. It belongs with a current [snapshot](write_snapshot).
     pub fn new<S: StateMachine>(owner: &Owner, replica: &Replica<S>, votes: BTreeMap<u64, Vote>) -> (Journal, Write) {
         let (mut bytes, log) = storage::create(owner);
         let noted = replica.applied();
@@ -122,7 +123,7 @@ impl Journal {
         &self.votes
     }
 
-    /// Who waits for what was not written yet: another journal that begins with all votes is as good.
+    /// Takes the instances that wait for unwritten votes: a new journal that starts with all votes serves them as well.
     pub(crate) fn take_waits(&mut self) -> Vec<(InstanceId, u64)> {
         std::mem::take(&mut self.waits)
     }
@@ -132,7 +133,7 @@ impl Journal {
         self.votes
     }
 
-    /// Takes over what is new. False: the replica has taken the state of another one, and it takes a snapshot to know what it knows.
+    /// Collects the replica's new entries. Returns false if it has installed another replica's state, which only a snapshot can store.
     pub fn note<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> bool {
         if self.epoch != replica.epoch() {
             self.epoch = replica.epoch();
@@ -158,7 +159,7 @@ impl Journal {
         true
     }
 
-    /// What is to be written now, if somebody waits for it.
+    /// The next write, if one is due, for example because an instance waits for it.
     pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
@@ -227,10 +228,10 @@ pub(crate) fn write_snapshot_file(
     put(MARK, Some(length), &[]).map(|()| length)
 }
 
-/// Its reverse.
+/// Decodes the output of [`write_snapshot`].
 ///
 /// # Errors
-/// If it is not whole, or of somebody else.
+/// If the file is incomplete or has another owner.
 pub fn read_snapshot(owner: &Owner, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
     join_snapshot(storage::recover(owner, bytes)?.entries, bytes.len())
 }
@@ -367,7 +368,7 @@ impl Reading {
 }
 
 impl Past {
-    /// What journals say, the oldest first, that were written since this snapshot was taken.
+    /// Reads the journals written since this snapshot, oldest first.
     ///
     /// # Errors
     /// If one cannot be trusted.

@@ -105,7 +105,7 @@ pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, W
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 
-/// Replicas of other versions of the log are refused by this.
+/// Identifies the version of the log. Replicas with another fingerprint are refused.
 pub fn fingerprint() -> u64 {
     heardof_core::trace::fingerprint::<heardof_algorithms::SlotVoting<Batch>>("log 3")
 }

@@ -1,23 +1,23 @@
-//! What a user of the log writes.
+//! The state machine that a user of the log implements.
 
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
 
-/// A state as it was, which appends itself as [`StateMachine::snapshot`] does, perhaps in another thread.
+/// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in another thread.
 pub type Frozen = Box<dyn FnOnce(&mut Vec<u8>) + Send>;
 
-/// A state as it was, which computes its digest in another thread.
+/// A frozen copy of the state, which computes its digest in another thread.
 pub type FrozenDigest = Box<dyn FnOnce() -> u64 + Send + Sync>;
 
 /// Takes the next bytes of a snapshot; false: no more are needed.
 pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
-/// A state as it was, which can be written any number of times, in any thread, in pieces of any length. Whether everything was taken.
+/// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any length. Returns whether all were taken.
 pub type SnapshotWriter = Arc<dyn Fn(&mut TakePiece<'_>) -> bool + Send + Sync>;
 
 /// Reads a snapshot in pieces of any length, in a thread of its own.
 pub trait SnapshotReader: Any + Send {
-    /// The next bytes; false if they cannot be right.
+    /// Consumes the next bytes. Returns false if they are invalid.
     fn put(&mut self, bytes: &[u8]) -> bool;
 }
 
@@ -29,7 +29,8 @@ impl SnapshotReader for Vec<u8> {
     }
 }
 
-/// What is replicated. All replicas execute the same commands in the same order, so the state must depend on nothing else: no clock, no chance.
+/// The replicated state. All replicas execute the same commands in the same order, so the state must depend on nothing else: no clock, no
+/// random numbers.
 pub trait StateMachine {
     /// Executes a command and appends its answer.
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>);
@@ -41,15 +42,15 @@ pub trait StateMachine {
     fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         self.apply(command, answer);
     }
-    /// The clock of the log, in milliseconds since 1970: what the leader's showed when it proposed the commands that follow, and never less than
-    /// before. All replicas are told the same.
+    /// Receives the log's clock at the time the leader proposed the following commands, in milliseconds since 1970. It never decreases, and
+    /// is the same on all replicas.
     fn time(&mut self, _now: u64) {}
-    /// By which version of its commands the log goes: replicas of an earlier one may take part, who understand no later ones. 0: nothing in it says so yet.
+    /// The command version that the log uses: older replicas, which know no later commands, may take part. 0 if the log records none yet.
     fn version(&self) -> u32 {
         u32::MAX
     }
-    /// Names of what has appeared since the last call, if clients of this replica may [wait](crate::Protocol::waits) for it; `listens`: whether they do. No part of the
-    /// replicated state.
+    /// The names that have appeared since the last call and that this replica's clients may [wait](crate::Protocol::waits) for. `listens`
+    /// is whether any client waits. Not part of the replicated state.
     fn appeared(&mut self, _listens: bool) -> Vec<Vec<u8>> {
         vec![]
     }
@@ -57,24 +58,24 @@ pub trait StateMachine {
     fn program_version(&self) -> u32 {
         0
     }
-    /// The state of now, for a digest that replicas compare. Equal states must have equal digests, also after a snapshot was restored. `None`: states
-    /// are not compared.
+    /// Freezes the state for a digest that replicas compare. Equal states must have equal digests, also after a snapshot was restored.
+    /// `None` disables the comparison.
     fn digest(&self) -> Option<FrozenDigest> {
         None
     }
     /// Appends the whole state.
     fn snapshot(&self, out: &mut Vec<u8>);
-    /// The state of now, to be written while commands go on. No client is answered before this returns: a machine with a large state overrides
-    /// it, if it can be copied fast.
+    /// Freezes the state, to be written while commands continue. No client is answered until this returns, so override it for a large state
+    /// that can be copied quickly.
     fn freeze(&self) -> Frozen {
         let mut written = vec![];
         self.snapshot(&mut written);
         Box::new(move |out| out.append(&mut written))
     }
-    /// Becomes what [`snapshot`](StateMachine::snapshot) wrote; false if it is not that, and then the state does not matter any more.
+    /// Restores the output of [`snapshot`](StateMachine::snapshot). Returns false if the bytes are invalid; the state may then be anything.
     fn restore(&mut self, snapshot: &[u8]) -> bool;
-    /// The same as [`freeze`](StateMachine::freeze) for another replica, which reads the state while it is written. A machine with a large state overrides this and the two that
-    /// follow: then its replicas never have all bytes of a snapshot in memory, and one that returns has the state sooner.
+    /// Like [`freeze`](StateMachine::freeze), but streams the state to another replica. For a large state, override this and the next two
+    /// methods: replicas then never hold a whole snapshot in memory, and catch up sooner.
     fn snapshot_writer(&self) -> SnapshotWriter {
         let (state, written) = (Mutex::new(Some(self.freeze())), OnceLock::new());
         Arc::new(move |take| {
@@ -91,7 +92,7 @@ pub trait StateMachine {
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
         Box::new(vec![])
     }
-    /// Becomes what this [reader](StateMachine::snapshot_reader) has read; false if that was no whole snapshot.
+    /// Installs the state that this [reader](StateMachine::snapshot_reader) has read. Returns false if the snapshot was incomplete.
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         let reader: Box<dyn Any> = reader;
         reader.downcast::<Vec<u8>>().is_ok_and(|bytes| self.restore(&bytes))

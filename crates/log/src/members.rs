@@ -1,5 +1,5 @@
-//! Who the replicas are. That is part of what the log decides: one joins or leaves at a time, and from the next slot on the others are a cluster of
-//! their own, whose processes do not listen to those of the old one.
+//! The membership, which the log itself decides. One replica joins or leaves at a time. From the next slot on, the members form a new
+//! cluster, whose processes ignore those of the old one.
 
 use std::fmt::{self, Write as _};
 use std::net::SocketAddr;
@@ -9,18 +9,18 @@ use std::net::SocketAddr;
 pub struct Member {
     /// Its [identity](crate::identity): its peer address, unless it has a name or has moved. No two replicas have the same.
     pub peer: SocketAddr,
-    /// Where it lets clients in.
+    /// Its client address.
     pub door: SocketAddr,
-    /// The life in which it joined: in that one it has no past. 0: it was there from the beginning.
+    /// The incarnation in which it joined, which has no earlier votes. 0 for an initial member.
     pub life: u64,
 }
 
-/// The replicas since some slot.
+/// The members of one epoch.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Members {
-    /// How often they have changed.
+    /// The number of membership changes so far.
     pub epoch: u64,
-    /// The replicas. The place of one is its process id.
+    /// The replicas, indexed by process id.
     pub list: Vec<Member>,
 }
 
@@ -31,7 +31,7 @@ impl fmt::Display for Member {
 }
 
 impl Members {
-    /// Those with which a log begins. `peers` and `doors` are equally many.
+    /// The initial members. `peers` and `doors` must have the same length.
     pub fn first(peers: &[SocketAddr], doors: &[SocketAddr]) -> Members {
         Members { epoch: 0, list: peers.iter().zip(doors).map(|(peer, door)| Member { peer: *peer, door: *door, life: 0 }).collect() }
     }
@@ -41,16 +41,16 @@ impl Members {
         self.list.iter().position(|member| member.peer == peer)
     }
 
-    /// The same with one more.
+    /// The members after adding one.
     #[must_use]
     pub fn with(&self, member: Member) -> Members {
         Members { epoch: self.epoch + 1, list: self.list.iter().copied().chain([member]).collect() }
     }
 
-    /// The same with one fewer.
+    /// The members after removing one.
     ///
     /// # Errors
-    /// In words.
+    /// A message, if `peer` is not a member or is the only one.
     pub fn without(&self, peer: SocketAddr) -> Result<Members, String> {
         let gone = self.place(peer).ok_or_else(|| format!("{peer}: expected one of the replicas:\n{self}"))?;
         if self.list.len() < 2 {
@@ -61,7 +61,7 @@ impl Members {
         Ok(Members { epoch: self.epoch + 1, list })
     }
 
-    /// What [`Display`](fmt::Display) wrote.
+    /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(text: &str) -> Option<Members> {
         let (epoch, rest) = text.split_once('\n')?;
         let epoch = epoch.strip_prefix("epoch ")?.parse().ok()?;
@@ -82,7 +82,7 @@ impl fmt::Display for Members {
 }
 
 impl Members {
-    /// What they are called together: those of another epoch do not listen to them.
+    /// The name of the cluster. It differs for each epoch, so replicas of different epochs ignore each other.
     pub fn cluster(&self) -> String {
         format!("log {}", self.epoch)
     }

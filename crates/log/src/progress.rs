@@ -3,7 +3,7 @@
 //! ```text
 //!   heartbeat 1
 //!   from IDENTITY APPLIED VERSION
-//!   to EPOCH PROCESS IDENTITY                       whom the sender believes it has called
+//!   to EPOCH PROCESS IDENTITY                       the intended receiver
 //!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
 //!   digest SLOT DIGEST                              of the last states that were compared
 //! ```
@@ -39,7 +39,7 @@ pub enum Role {
 impl Role {
     const ALL: [Role; 6] = [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Earlier, Role::Silent];
 
-    /// In a word.
+    /// The name of the role.
     pub fn name(self) -> &'static str {
         match self {
             Role::Leader => "leader",
@@ -52,14 +52,14 @@ impl Role {
     }
 }
 
-/// How far a replica is.
+/// The role and lag of a replica.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Progress {
     /// Its [identity](crate::identity).
     pub identity: SocketAddr,
     /// Its name and addresses, if they are known.
     pub location: Option<Location>,
-    /// What it does.
+    /// Its role.
     pub role: Role,
     /// How many slots the furthest replica has applied and it has not; `None`: it has never reported.
     pub behind: Option<u64>,

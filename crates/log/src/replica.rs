@@ -173,7 +173,7 @@ impl<S: StateMachine> Replica<S> {
         self.incarnation
     }
 
-    /// Whether it remembers all its votes, and knows who leads: a new replica has to learn of the slot with which its epoch begins.
+    /// Whether it remembers all its votes and knows the leader. A new replica must first learn the slot at which its epoch begins.
     #[inline]
     pub fn is_member(&self) -> bool {
         self.recovery.participation.includes(self.applied) && self.knows_epoch()
@@ -202,7 +202,7 @@ impl<S: StateMachine> Replica<S> {
     pub fn applied(&self) -> u64 {
         self.applied
     }
-    /// How many own clients' commands are not applied yet; reads that wait are one more.
+    /// How many commands of this replica's clients are not applied yet, plus one if reads are waiting.
     pub fn open(&self) -> u64 {
         self.commands.open + u64::from(self.reads.wait())
     }
@@ -212,7 +212,7 @@ impl<S: StateMachine> Replica<S> {
         self.commands.open_bytes
     }
 
-    /// A command of an own client.
+    /// Submits a command from a client of this replica.
     ///
     /// # Panics
     /// If it is longer than [`MAX_COMMAND`].
@@ -229,7 +229,7 @@ impl<S: StateMachine> Replica<S> {
         self.commands.next_number(session)
     }
 
-    /// Proposes what waits, and looks after slots that make no progress for `patience` nanoseconds, the time-out.
+    /// Proposes waiting commands, and handles slots that have made no progress for `patience` nanoseconds, the time-out.
     pub fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, patience: u64) {
         if self.has_left_epoch() {
             return;
@@ -383,12 +383,12 @@ impl<S> fmt::Debug for Replica<S> {
     }
 }
 
-/// What a reason to forward commands was called.
+/// The earlier name of [`ForwardReason`].
 #[deprecated(note = "renamed to `ForwardReason`")]
 #[doc(hidden)]
 pub use ForwardReason as Errand;
 
-/// What incarnations were called.
+/// The earlier name of [`Incarnations`].
 #[doc(hidden)]
 pub use recovery::Incarnations as Lives;
 

@@ -1,4 +1,4 @@
-//! The life of a replica: its start, one server for each epoch, its end.
+//! The life cycle of a replica: start-up, one server for each epoch, shutdown.
 
 use crate::admin::{Access, Admin};
 use crate::directory::{Directory, holder};
@@ -10,7 +10,7 @@ use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind};
 use std::net::SocketAddr;
 
-/// How a replica gets its place.
+/// How a replica enters the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Start {
     /// It is one of the configured replicas, or of those that its folder knows.
@@ -72,11 +72,11 @@ pub fn run<S: StateMachine, F: Protocol>(setup: &Setup, machine: S, protocol: F)
     run_as(&setup.into(), &Start::Member, machine, protocol)
 }
 
-/// Joins the replicas of which one lets clients in at `client_address`, and then does the same as [`run`]. `setup` knows of no other replica than this one, and
-/// has a disk.
+/// Joins the cluster of the replica at `client_address`, then continues as [`run`]. `setup` must list only this replica, and have a storage
+/// folder.
 ///
 /// # Errors
-/// As for [`run`]; also if nobody is there, or does not let it in.
+/// As for [`run`]; also if no replica answers there, or the request is refused.
 pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, client_address: SocketAddr, machine: S, protocol: F) -> Result<Served, NetError> {
     run_as(&setup.into(), &Start::Join(client_address.into()), machine, protocol)
 }

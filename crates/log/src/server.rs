@@ -385,12 +385,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
 const _: () = assert!(MAX_COMMAND < crate::replica::MOST);
 
-/// What a protocol of clients was called.
+/// The earlier name of [`Protocol`].
 #[deprecated(note = "renamed to `Protocol`")]
 #[doc(hidden)]
 pub use Protocol as Front;
 
-/// What the handle of a replica was called.
+/// The earlier name of [`ReplicaHandle`].
 #[deprecated(note = "renamed to `ReplicaHandle`")]
 #[doc(hidden)]
 pub use ReplicaHandle as Desk;

@@ -1,4 +1,4 @@
-//! What makes a command that is decided twice be executed once.
+//! Deduplication: a command that is decided twice is executed once.
 
 use crate::batch::Record;
 

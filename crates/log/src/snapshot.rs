@@ -1,14 +1,14 @@
 //! Snapshots on their way from one replica to another, in parts.
 //!
 //! ```text
-//!   behind ── ask for the log ──► it does not go back so far: the state is written once, for all who ask
+//!   behind ── ask for the log ──► it does not go back so far: the state is written once, for all replicas that ask
 //!          ◄─ offer ──────────── which snapshot it is: slot, length, digest
 //!          ── from, to ────────► a range, asked for when there is room for it
 //!          ◄─ parts ──────────── each names its snapshot
 //! ```
 //!
-//! Parts of different snapshots never meet: each belongs to a [`SnapshotId`], and the whole is compared with the digest before anybody uses it. A transfer that was
-//! interrupted goes on where it was, with any replica that has the same snapshot.
+//! Parts of different snapshots are never mixed: each belongs to a [`SnapshotId`], and the digest of the whole is verified before use. An
+//! interrupted transfer resumes with any replica that has the same snapshot.
 
 use heardof_core::value::digest_bytes;
 use std::ops::Range;
@@ -19,7 +19,7 @@ pub const PART: u32 = 60 * 1024;
 const STEP: u64 = 4 << 20;
 const UNDER_WAY: u64 = 16 << 20;
 
-/// Which snapshot it is. Two with the same id are the same.
+/// Identifies a snapshot. Snapshots with the same id are equal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SnapshotId {
     /// All slots before this one are applied in it.
@@ -67,17 +67,17 @@ impl Snapshot {
         Snapshot { id: SnapshotId { slot, length: bytes.len() as u64, part, digest }, bytes }
     }
 
-    /// Which one it is.
+    /// Its id.
     pub fn id(&self) -> SnapshotId {
         self.id
     }
 
-    /// All of it.
+    /// Its bytes.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// The parts of a range that [`Incoming::wants`], with their places. Of more than that only the beginning: nobody needs it at once.
+    /// The parts of a range from [`Incoming::wants`], with their offsets. A longer range is truncated: no receiver needs more at once.
     pub fn parts(&self, range: Range<u64>) -> impl Iterator<Item = (u64, &[u8])> {
         let part = u64::from(self.id.part);
         let to = range.end.min(self.id.length).min(range.start.saturating_add(STEP + part));
@@ -86,7 +86,7 @@ impl Snapshot {
     }
 }
 
-/// A snapshot of which some parts have come.
+/// A partly received snapshot.
 #[derive(Debug)]
 pub struct Incoming {
     id: SnapshotId,
@@ -97,7 +97,7 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Nothing has come.
+    /// Starts to receive this snapshot.
     pub fn new(id: SnapshotId) -> Incoming {
         let mut bytes = vec![];
         // With all the room at once nothing has to be copied. Where there is less, it grows.
@@ -105,7 +105,7 @@ impl Incoming {
         Incoming { id, bytes, digest: 0, asked: 0 }
     }
 
-    /// Which one it is.
+    /// Its id.
     pub fn id(&self) -> SnapshotId {
         self.id
     }
@@ -118,12 +118,12 @@ impl Incoming {
         is_wanted.then(|| std::mem::replace(&mut self.asked, to)..to)
     }
 
-    /// What was asked for and has not come is lost, and to be asked for again.
+    /// Treats outstanding requests as lost, so that they are repeated.
     pub fn ask_again(&mut self) {
         self.asked = self.bytes.len() as u64;
     }
 
-    /// A part of the snapshot with this digest has come. Whether it was the next one of this snapshot.
+    /// Takes a part of the snapshot with this digest. Returns whether it was the next part of this snapshot.
     pub fn put(&mut self, digest: u64, place: u64, part: &[u8]) -> bool {
         let expected = u64::from(self.id.part).min(self.id.length - self.bytes.len() as u64);
         let is_next = (digest, place, part.len() as u64) == (self.id.digest, self.bytes.len() as u64, expected) && expected > 0;
@@ -140,7 +140,7 @@ impl Incoming {
         self.bytes.len() as u64 == self.id.length
     }
 
-    /// All of it; `None` if it is not what was offered.
+    /// The whole snapshot; `None` if it differs from the offered one.
     pub fn into_whole(self) -> Option<Vec<u8>> {
         (self.is_complete() && self.digest == self.id.digest).then_some(self.bytes)
     }

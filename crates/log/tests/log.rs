@@ -1,5 +1,6 @@
-//! Whole logs in virtual time, for hundreds of seeds: messages are lost, late, twice and out of order, replicas crash and pause. What clients see is
-//! linearizable, every command is executed at most once, all replicas execute the same, and whoever is alive gets answers.
+//! Whole logs in virtual time, for hundreds of seeds: messages are lost, delayed, duplicated and reordered, replicas crash and pause.
+//! Histories are linearizable, every command is executed at most once, all replicas execute the same commands, and live replicas get
+//! answers.
 
 use crate::world;
 use crate::world::{Cut, MS, TIMEOUT, World};
@@ -33,7 +34,7 @@ fn when_the_leader_hears_nobody_another_one_leads_within_three_time_outs() {
     without(|world| world.net.cut = Some((u64::MAX, Cut::Deaf(0))));
 }
 
-/// How long nobody is answered after this has happened to the first leader.
+/// Tests how long no client is answered after this fault hits the first leader.
 fn without(strike: impl Fn(&mut World)) {
     let mut silences = vec![];
     for seed in 0..50 {
@@ -60,7 +61,7 @@ fn without(strike: impl Fn(&mut World)) {
     assert!(silences[25] < 3 * TIMEOUT, "{silences:?}");
 }
 
-/// Whoever the leader does not hear has others pass its commands on; and it learns from them what the leader does not tell it, time and again.
+/// A replica that is cut off from the leader forwards its commands through others, and repeatedly catches up from them.
 #[test]
 fn a_replica_apart_from_the_leader_serves_its_clients() {
     for seed in 0..3 {
@@ -114,7 +115,7 @@ fn a_replica_that_has_all_the_clients_leads() {
     assert_eq!(turns_with_clients_at(&[2], 5000), Pid::new(2), "they are gone");
 }
 
-/// Keys and leases end by it: in a minute of the log a minute passes, whatever clocks on walls show, and whoever leads.
+/// Keys and leases expire by the log's clock: it follows real time, regardless of wall clocks and leader changes.
 #[test]
 fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
     const HOUR: u64 = 3_600_000;

@@ -1,8 +1,8 @@
 //! Why a replica may keep only its votes (`Replica::recovered`, `VOTES`): all states, mailboxes and phases of three processes with two values.
 //!
-//! Whoever comes back goes on in a later phase with its last vote. For the others it is then a process that heard nobody for the rest of the phase
-//! in which it crashed, if two things hold of SlotVoting: what it has heard since its vote leaves no trace when the phase ends, and nobody asks
-//! for its own decision.
+//! A restarted process continues in a later phase with its last vote. To the others it looks like a process that heard no messages for the
+//! rest of the phase in which it crashed, given two facts about SlotVoting: what it heard since its vote leaves no trace when the phase
+//! ends, and no process reads its own decision.
 
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};

@@ -1,4 +1,4 @@
-//! Lines about what happens. A thread of its own writes them: who reads them may be slow, or have stopped, and no client is to wait for that.
+//! The event log. A separate thread writes it, so that a slow or stopped reader never delays a client.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl Lines {
         std::thread::spawn(move || {
             for line in lines {
                 match line {
-                    // There may be nobody any more to read it, or to wait for the last one.
+                    // The reader may be gone, and so may the thread that waits for the last line.
                     Line::Text(text) => {
                         let _ = writeln!(out, "{text}");
                         fewer.fetch_sub(1, Ordering::Relaxed);
@@ -59,7 +59,7 @@ impl Lines {
         let _ = self.queue.send(Line::Text(text));
     }
 
-    /// Waits until everything is written, if somebody reads it.
+    /// Waits until everything is written, unless the reader has stopped.
     pub fn end(&self) {
         let (all, is_written) = mpsc::channel();
         let _ = self.queue.send(Line::Last(all));
@@ -73,7 +73,7 @@ mod tests {
     use std::io;
     use std::sync::Mutex;
 
-    /// Takes nothing while somebody holds it.
+    /// A writer that blocks while the mutex is held.
     struct Held(Arc<Mutex<Vec<u8>>>);
 
     impl Write for Held {

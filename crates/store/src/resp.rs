@@ -93,7 +93,7 @@ const NO_PASSWORD: &str =
     "-ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?";
 
 impl Resp {
-    /// Whether a password is the right one. Where none is set, any is, if it comes with the name of the user that everybody is.
+    /// Whether a password is correct. If none is set, any password is accepted together with the default user's name.
     fn is_right(&self, user: Option<&[u8]>, said: &[u8]) -> bool {
         if self.0.is_empty() { user == Some(b"default") } else { is_equal(said, self.0.as_bytes()) }
     }
@@ -102,7 +102,7 @@ impl Resp {
     fn request(&self, speaker: &mut Speaker, words: &[&[u8]], request: &[u8], replica: &mut dyn ReplicaHandle) -> Option<()> {
         match words {
             [] => {}
-            // A browser, or whoever looks after the machines: the line is no request of Redis.
+            // An HTTP request from a browser or a monitoring system, not a Redis request.
             [_, path, version] if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') => {
                 replica.say(figures::page(path, &replica.figures(), &replica.health().cloned().unwrap_or_default()).as_bytes());
                 return None;
@@ -122,7 +122,7 @@ impl Resp {
     }
 }
 
-/// The last thing that somebody is told who speaks another protocol.
+/// Sends a final error to a client that violates the protocol.
 fn refuse(replica: &mut dyn ReplicaHandle, why: &str) -> Option<usize> {
     replica.say(format!("-ERR Protocol error: {why}\r\n").as_bytes());
     None

@@ -66,7 +66,7 @@ pub struct Store {
     version: Version,
     /// What the clock of the log shows.
     now: u64,
-    /// Keys that hold a list or a sorted set since clients were last looked for who wait for one, if any do. No part of the replicated state.
+    /// Keys that got a list or a sorted set since the last check for blocked clients, if any are blocked. Not part of the replicated state.
     appeared: Appeared,
 }
 
@@ -110,7 +110,7 @@ const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk
 /// How long a text may become: a snapshot with a longer one could not be read.
 const LONGEST: usize = 512 << 20;
 
-/// The collection of a key, new if there is none; an error if it holds something else. Whoever changes it says so by [`changed`](Store::changed).
+/// The collection of a key, new if there is none; an error if it holds another type. Call [`changed`](Store::changed) after changing it.
 macro_rules! held {
     ($store:expr, $key:expr, $kind:ident) => {{
         if !$store.keys.contains($key) {
@@ -215,7 +215,7 @@ impl Store {
         self.keys.insert(key, held);
     }
 
-    /// Whoever watches the key is to know.
+    /// Records a change for clients that watch the key.
     #[inline]
     fn changed(&mut self, key: &[u8]) {
         if !self.watched.is_empty() {
@@ -230,7 +230,7 @@ impl Store {
         }
     }
 
-    /// The first of these keys that holds what a command takes. Who has waited for one is not told what else is there.
+    /// The first of these keys that holds the right type. A retry after blocking skips keys of other types instead of failing.
     fn first_with<'a>(&self, keys: &[&'a [u8]], fits: fn(&Held) -> bool, again: bool) -> Result<Option<&'a [u8]>, &'static str> {
         for key in keys {
             match self.keys.get(key) {

@@ -18,12 +18,12 @@ pub enum Theme {
     Outputs(usize),
     /// Every process takes the same step, whatever it hears. In a run of the node some have crashed before it.
     InStep,
-    /// Who hears enough decides, after so many good phases, and perhaps halts.
+    /// A process that hears enough others decides after a number of good phases, and may halt.
     Decides {
         /// One or two.
         phases: usize,
         halts: bool,
-        /// Nothing else is claimed, and everybody speaks. One false claim more, and no termination would be proved.
+        /// There are no other claims, and every process sends. One more false claim would prevent any proof of termination.
         alone: bool,
     },
 }

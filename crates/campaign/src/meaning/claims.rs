@@ -145,7 +145,7 @@ impl Judged<'_> {
         Ok(())
     }
 
-    /// That nobody waits for ever.
+    /// Tests the claim that no process waits forever.
     fn enforced(&mut self, scene: &Scene, model: &Model) -> Result<(), String> {
         let round = &self.algorithm.rounds[scene.k].name;
         for condition in self.problem.conditions.iter().filter(|c| c.name.starts_with("enforced/") && c.name.ends_with(round)) {

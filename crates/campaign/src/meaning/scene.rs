@@ -14,11 +14,11 @@ use std::collections::BTreeSet;
 
 impl Dice {
     fn pids(&mut self, n: usize) -> Set<Pid> {
-        // Often nearly everybody, so that thresholds are passed.
+        // Often pick nearly all processes, so that thresholds are passed.
         let dense = self.below(2) == 0;
         Pid::all(n).filter(|_| self.below(4) > if dense { 0 } else { 2 }).collect()
     }
-    /// Who does not follow the text, as many as the faults of the algorithm allow.
+    /// Draws the Byzantine processes, as many as the algorithm's fault model allows.
     fn byzantine(&mut self, machine: &Interpreted, parameters: &Datum, n: usize) -> Set<Pid> {
         let Ok(Faults::Byzantine { at_most }) = machine.faults(parameters) else { return Set::new() };
         Pid::all(n).filter(|_| self.below(2) == 0).take(at_most).collect()
@@ -150,8 +150,8 @@ impl Scene {
         scene.system.now.clone_from(&scene.system.first);
         Some(scene)
     }
-    /// The next round of a run, with heard-of sets that satisfy every `#[safety]`, and in a good phase every `#[liveness]` that speaks
-    /// of the round; where no throw of the dice does, with what nobody ever missed.
+    /// Draws the next round of a run, with heard-of sets that satisfy every `#[safety]`, and in a good phase every `#[liveness]` of that
+    /// round. If no random draw does, it tries the kernel of the run so far.
     pub fn choose(&mut self, good: bool, dice: &mut Dice) -> Option<()> {
         let a = self.machine.algorithm().clone();
         let (n, round, byzantine) = (self.n(), &a.rounds[self.k].name, self.system.byzantine.clone());
@@ -200,7 +200,7 @@ impl Scene {
     pub fn n(&self) -> usize {
         self.system.now.len()
     }
-    /// Who follows the text and has not halted.
+    /// The processes that follow the algorithm and have not halted.
     pub fn active(&self) -> Option<Set<Pid>> {
         let mut active = Set::new();
         for p in Pid::all(self.n()).filter(|p| !self.system.byzantine.contains(p)) {
@@ -246,8 +246,8 @@ impl Scene {
         let ready = self.machine.ready(self.k, &self.system.now[p.index()], &self.mailbox(p)?, &moment).ok()?;
         Some(ready == heardof_core::Progress::Block)
     }
-    /// The states that a process may be in after the round, one for each way to resolve ties. For a Byzantine process, which has none,
-    /// the formulas say what would happen to it if it followed the text: nothing that anybody could notice.
+    /// The states that a process may be in after the round, one for each way to resolve ties. A Byzantine process has no state: the
+    /// formulas describe it as if it followed the algorithm, which no other process can observe.
     pub fn outcomes(&self, p: Pid) -> Option<Vec<Datum>> {
         let state = &self.system.now[p.index()];
         if self.halted(p)? {

@@ -170,8 +170,8 @@ impl Claims<'_> {
         let gap = |gap: &String| gap.starts_with("everything") || begins(&format!("{}/", gap.split(':').next().unwrap_or_default()));
         self.proofs.iter().filter(|proof| begins(&proof.name)).all(is_proved) && !self.problem.uncovered.iter().any(gap)
     }
-    /// Whether all that a function owes is proved. Where a process has no next state, any of its functions may be what is not defined, and so
-    /// may be what limits whom it hears.
+    /// Whether all proof obligations of a function are proved. If a process has no next state, any of its functions may be undefined, and
+    /// so may a predicate that constrains its heard-of set.
     fn defined(&self, function: &str) -> bool {
         let limits = |kind: &SpecKind| matches!(kind, SpecKind::Safety | SpecKind::Liveness { .. });
         let claims = |name: &str| self.algorithm.specs.iter().any(|spec| spec.name == name && !limits(&spec.kind));

@@ -1,10 +1,10 @@
-//! Everybody tosses a coin, tells all, and waits for all; after three rounds all have counted the same heads.
+//! Every process tosses a coin, broadcasts it, and waits for all; after three rounds all have counted the same heads.
 //!
-//! What is sent depends on chance, and nobody else can say it: who comes back after a crash has to know it.
+//! The messages are random, so no other process can reconstruct them: a process must remember its own after a crash.
 
 use heardof::prelude::*;
 
-/// Who counts heads.
+/// A process that counts heads.
 #[derive(State)]
 pub struct Tosses {
     /// So far.
@@ -23,7 +23,7 @@ impl Process for Tosses {
     }
 }
 
-/// Everybody tells its toss.
+/// Every process broadcasts its toss.
 pub struct Toss;
 
 #[round]
@@ -55,12 +55,12 @@ impl Tosses {
     pub fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| implies(old[i].decision.is_some(), new[i].decision == old[i].decision))
     }
-    /// Everybody has one.
+    /// Every process decides.
     #[termination]
     pub fn termination(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_some())
     }
-    /// Everybody hears everybody.
+    /// Every process hears all processes.
     #[safety]
     pub fn complete(ho: &HeardOf<Self>) -> bool {
         ho.min_len() == ho.n()

@@ -1,4 +1,4 @@
-//! UniformVoting whose votes are not reset at the end of a phase: who hears two values in the next one still votes for what it voted before.
+//! UniformVoting whose votes are not reset at the end of a phase: a process that hears two values in the next phase repeats its old vote.
 
 use heardof::prelude::*;
 
@@ -26,9 +26,9 @@ impl<V: Value + Ord> Process for UniformVotingKeepsVote<V> {
     }
 }
 
-/// Estimates go to all. Who hears only one value votes for it.
+/// Estimates go to all. A process that hears only one value votes for it.
 pub struct Agree;
-/// Estimates and votes go to all. Who hears only votes decides.
+/// Estimates and votes go to all. A process that hears only votes decides.
 pub struct Vote;
 
 #[round]

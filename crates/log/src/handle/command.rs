@@ -1,10 +1,10 @@
-//! Commands as they stand in the log.
+//! The encoding of commands in the log.
 //!
 //! ```text
 //!   kind 1 │ version 2 │ incarnation 8 │ number 8 │ command, MessagePack
 //! ```
 //!
-//! A command that is longer than a slot takes stands there in parts, each with a number of its own; it is executed with the last part.
+//! A command that does not fit in a slot is split into parts, each with its own number; it is executed with the last part.
 
 /// How many bytes a command may have when it is written down.
 pub const MAX_PROPOSAL: usize = 64 << 20;

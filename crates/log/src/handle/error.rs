@@ -1,4 +1,4 @@
-//! Why there is no answer.
+//! The errors of requests.
 
 use std::fmt;
 
@@ -9,9 +9,9 @@ pub enum Error {
     Failed(String),
     /// The replica was closed. The command was not executed, and will not be.
     Closed,
-    /// The command cannot be written down, or is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL). It was not executed.
+    /// The command cannot be serialized or deserialized, or is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL). It was not executed.
     Refused(String),
-    /// The command may have been executed: the replica ended before it knew, or took over a state in which it had been.
+    /// The command may have been executed: the replica stopped before it knew the outcome, or installed a snapshot that includes it.
     Unknown,
     /// [`State::apply`](crate::State::apply) panicked, on every replica, with this message. The state is as it was before the command.
     Panicked(String),

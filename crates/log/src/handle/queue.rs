@@ -1,4 +1,4 @@
-//! The way from handles in any thread to the replica in its own.
+//! The queue from handles in any thread to the replica's thread.
 
 use super::pending::Sender;
 use super::requests::{Question, Requests};
@@ -11,7 +11,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Commands as bytes, and who waits for each answer.
+/// Encoded commands, each with the channel for its answer.
 type Proposals<S> = Strings<Sender<<S as State>::Answer>>;
 
 /// What handles and the replica share.
@@ -27,7 +27,7 @@ struct Waiting<S: State> {
     waker: Option<Waker>,
     /// The replica was woken, and has not looked since.
     woken: bool,
-    /// Who gets the first handle, when the replica takes part.
+    /// The channel for the first handle, which is sent when the replica takes part.
     opening: Option<Sender<Log<S>>>,
     life: Life,
 }
@@ -69,7 +69,7 @@ impl<S: State> Queue<S> {
                     wake(waiting);
                 }
             }
-            // Nobody waits for it any more, perhaps.
+            // The caller may have stopped waiting.
             Err(why) => _ = answer.send(Err(why)),
         }
     }
@@ -168,7 +168,7 @@ impl<S: State> Program<S> {
         });
         if has_started && !std::mem::replace(&mut self.is_open, true) {
             let opening = self.queue.waiting().opening.take();
-            // If nobody wants it, the last handle goes here, and closes the replica.
+            // If the caller has stopped waiting, the last handle is dropped here, which closes the replica.
             opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
         }
     }

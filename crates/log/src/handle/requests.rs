@@ -98,7 +98,7 @@ impl<S: State> Requests<S> {
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
             if let (Some(sender), Some(answer)) = (part.answer, answer) {
-                // Nobody waits for it any more, perhaps.
+                // The caller may have stopped waiting.
                 let _ = sender.send(answer);
             }
         }

@@ -22,10 +22,10 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
 }
 
-/// What the log knows of a command.
+/// The metadata of a command in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The clock of the leader when it proposed the command, since 1970; never earlier than that of the command before. The same on all replicas.
+    /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is the same on all replicas.
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,

@@ -1,11 +1,11 @@
-//! How a replica is doing.
+//! The status of a replica.
 
 use super::pending::{Pending, Sender};
 use crate::{Error, Health, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// How a replica is doing.
+/// The status of a replica.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Status {
     /// How many slots of the log it has applied.
@@ -33,7 +33,7 @@ impl Status {
     }
 }
 
-/// The last status, and those who wait for another.
+/// The last status, and the watchers that wait for the next.
 #[derive(Debug, Default)]
 pub(crate) struct Board(Mutex<Posted>);
 
@@ -85,12 +85,13 @@ impl Watch {
         Watch { board, seen: 0 }
     }
 
-    /// The status of now.
+    /// The current status.
     pub fn now(&self) -> Status {
         self.board.status()
     }
 
-    /// The next status in which more than a count differs from the last one that this returned; the first call returns at once if there is one.
+    /// Waits for a status that differs from the last one returned in more than its counters. The first call returns at once if there is a
+    /// status.
     ///
     /// # Errors
     /// If the replica has ended.
@@ -99,7 +100,7 @@ impl Watch {
         self.saw(next.await)
     }
 
-    /// The same for a thread.
+    /// The blocking form of [`changed`](Watch::changed).
     ///
     /// # Errors
     /// If the replica has ended.

@@ -1,4 +1,4 @@
-//! A command that panics has changed half of what it wanted. The state goes back to an earlier copy then, and executes the commands since again.
+//! Rolls back a command that panicked halfway: restores an earlier copy of the state and replays the commands since.
 
 use super::strings::Strings;
 use crate::{Entry, Error, State};

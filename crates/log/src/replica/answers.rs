@@ -1,4 +1,4 @@
-//! The answers to own clients' commands and reads, until the server takes them.
+//! Buffers the answers to commands and reads of this replica's clients until the server takes them.
 
 use super::Replica;
 use crate::machine::StateMachine;

@@ -1,4 +1,4 @@
-//! The clock of the log, by which keys and leases end. [`crate::batch`] has the rule.
+//! The clock of the log, by which keys and leases expire. [`crate::batch`] describes how it advances.
 
 use super::Replica;
 use crate::machine::StateMachine;
@@ -107,7 +107,7 @@ impl Clock {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// What the clock on the wall shows, in milliseconds since 1970: with it the time of the log begins, and goes on when all have been away.
+    /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and resumes from it after all were down.
     pub fn set_clock(&mut self, now: u64) {
         self.clock.wall = now;
     }

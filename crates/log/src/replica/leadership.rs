@@ -1,4 +1,4 @@
-//! Who leads which slot, and what happens when the leader is silent.
+//! The leader of each slot, and the election when a leader is silent.
 //!
 //! ```text
 //!   slot 17 decides "p2 is to lead" ──► p2 leads from slot 17 + WINDOW on
@@ -184,7 +184,7 @@ impl<S: StateMachine> Replica<S> {
         self.leadership.of(slot)
     }
 
-    /// Has another replica lead, if this one does.
+    /// Hands leadership to `successor`, if this replica leads.
     pub fn hand_over(&mut self, successor: Pid) {
         self.leadership.successor = Some(successor);
     }

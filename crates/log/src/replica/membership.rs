@@ -36,11 +36,12 @@ impl<S: StateMachine> Replica<S> {
         self
     }
 
-    /// The replica as it goes on after a crash, and in which cluster: with the replicas `told` by others, or with those that it has known, if these are newer. `own` is
+    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those that it knew, if they are newer. `own` is
     /// its address for the others.
     ///
-    /// A replica that has joined may have the state of before, and not yet the slot that has let it in: it must not take itself for one that was removed. A replica
-    /// that knows itself as a member stays with the members it knows, for what followed may be in no memory: then they decide it again.
+    /// A replica that has joined may have a state from before the slot that added it: it must not conclude that it was removed. A replica
+    /// that knows it is a member stays with the members it knows, because all replicas may have lost the later slots; they then decide
+    /// those again.
     #[must_use]
     pub fn rejoin(mut self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
         let known = &self.membership.members;

@@ -1,11 +1,12 @@
-//! Reads that leave no trace in the log.
+//! Linearizable reads that need no slot in the log.
 //!
 //! ```text
 //!   read ──► how far has a majority come? ──► so far is applied here ──► answer from the own state
 //! ```
 //!
-//! What was answered before the read began was decided, so a majority had voted in its slot; the majority that is asked has one of them. So a replica that has
-//! applied all slots in which one of these may have voted knows all that the read must not miss. That needs no leader, and no clock.
+//! A command that was answered before the read began was decided, so a majority voted in its slot. That majority intersects the one that
+//! the read asks. So a replica misses nothing once it has applied all slots in which the asked replicas may have voted. This needs no
+//! leader and no clock.
 //!
 //! In each session commands are answered in order. A read that follows a command in the log goes through the log, too, and a command that follows a read is held
 //! back until that is answered.
@@ -16,7 +17,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
-/// The clock of the log is never further behind for reads, in nanoseconds: one of them goes through the log if nothing else does.
+/// The maximum lag of the log's clock for reads, in nanoseconds. If the log is idle for longer, one read goes through it.
 pub const CLOCK: u64 = 10_000_000;
 
 /// Reads of own clients, as records.

@@ -1,4 +1,5 @@
-//! What an earlier incarnation of this replica has voted and decided, as far as its disk has kept that, and where it may have voted without a trace.
+//! Recovery: the stored votes and decisions of this replica's earlier incarnation, and the slots in which it may have voted without a
+//! record.
 //!
 //! A vote is durable before another replica hears of it; what the leader proposes is not, for that would cost a sync more before any vote. So a
 //! replica that has recovered takes part in a slot in a later phase than any in which it may have voted: for the others it is a process that heard no other
@@ -20,18 +21,18 @@ use std::collections::BTreeMap;
 /// The rounds of a phase.
 pub(super) const PHASE: u64 = <<SlotVoting<Batch> as Process>::Rounds as Rounds<SlotVoting<Batch>>>::LEN as u64;
 
-/// After these rounds of a phase a process has something to keep: after the second it may have adopted a proposal. What the others change is
-/// gone when the phase ends, and no process reads a decision (`tests/volatile.rs`).
+/// A bit mask of the rounds of a phase after which a process must store its state: in the second it may adopt a proposal. Changes in the
+/// other rounds do not outlast the phase, and no process reads a decision (`tests/volatile.rs`).
 pub const VOTES: u8 = 0b0010;
 
 /// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have come further than that disk knows; if one
 /// returns, it has to be behind, and to take the whole state.
 const SKIPPED: (u64, u64) = (1 << 40, 1000);
 
-/// What a process must not forget of a slot.
+/// The durable state of a process in one slot.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Vote {
-    /// In which epoch of the replicas. In a later one it means nothing.
+    /// The epoch of the vote. It is void in later epochs.
     pub epoch: u64,
     /// The round that it has entered with it.
     pub round: u64,
@@ -51,7 +52,7 @@ impl Incarnations {
         self.0.iter().flat_map(|(who, incarnation)| who.to_le_bytes().into_iter().chain(incarnation.to_le_bytes())).collect()
     }
 
-    /// Its reverse.
+    /// Decodes the output of [`to_bytes`](Incarnations::to_bytes).
     pub fn from_bytes(bytes: &[u8]) -> Option<Incarnations> {
         let (all, []) = bytes.as_chunks::<10>() else { return None };
         let word = |one: &[u8; 10]| u64::from_le_bytes(*one.last_chunk().expect("ten are enough"));
@@ -70,7 +71,7 @@ pub struct Past {
     pub votes: BTreeMap<u64, Vote>,
     /// It has led no slot from this one on.
     pub reserved: u64,
-    /// From where on it may take part; `None`: no other replica has said yet where that is.
+    /// The first slot in which it may vote; `None` until it has learned that from other replicas.
     pub votes_from: Option<u64>,
     /// The incarnations with which the log began.
     pub lives: Incarnations,
@@ -137,7 +138,7 @@ impl<S: StateMachine> Replica<S> {
         replica
     }
 
-    /// The replica that left this on its disk; `None`: the snapshot is none of this state machine.
+    /// Restores a replica from its stored state; `None` if the snapshot does not belong to this state machine.
     pub fn recovered(me: Pid, n: usize, incarnation: u64, machine: S, past: Past) -> Option<Replica<S>> {
         Replica::new(me, n, incarnation, machine).with_past(past)
     }
@@ -216,12 +217,12 @@ impl<S: StateMachine> Replica<S> {
         self.recovery.participation = Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
     }
 
-    /// Whether this replica knows from where on it may take part.
+    /// Whether this replica knows the first slot in which it may vote.
     pub fn knows_place(&self) -> bool {
         self.recovery.participation != Participation::Unknown
     }
 
-    /// From where on this replica may take part, if it knows.
+    /// The first slot in which this replica may vote, if known.
     pub fn votes_from(&self) -> Option<u64> {
         match self.recovery.participation {
             Participation::Unknown => None,

@@ -54,12 +54,12 @@ pub(crate) fn head_length(snapshot: &[u8]) -> Option<usize> {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Everything that is applied.
+    /// A snapshot of the applied state.
     pub fn snapshot(&self) -> Vec<u8> {
         self.freeze()()
     }
 
-    /// The same, written when the function that this returns is called. The state is that of now.
+    /// Freezes the current state. The returned function writes its snapshot.
     pub fn freeze(&self) -> Box<dyn FnOnce() -> Vec<u8> + Send> {
         let write = self.frozen();
         Box::new(move || {

@@ -1,4 +1,4 @@
-//! In which slots this replica votes: what the node asks it and tells it.
+//! The slots in which this replica votes, and the callbacks of its node.
 //!
 //! A vote is durable before another replica hears of it. Votes of an earlier incarnation are in [`super::recovery`].
 
@@ -110,7 +110,7 @@ impl<S: StateMachine> Replica<S> {
         self.voting.to_store.drain(..)
     }
 
-    /// This replica may lead the slots before this one: it is durable that it may have.
+    /// Allows this replica to lead the slots before this one. The reservation must be durable.
     pub fn reserve(&mut self, before: u64) {
         self.voting.reserve(before);
     }

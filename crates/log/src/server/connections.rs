@@ -1,6 +1,6 @@
-//! The connections of a server, and how much each client may have under way.
+//! The connections of a server, and the limits on each client's requests in flight.
 //!
-//! The place of a connection is the session of its client in the log: the next client in the same place goes on counting its commands.
+//! The index of a connection is its client's session in the log: the next client at that index continues the command numbers.
 
 use super::{Protocol, Server};
 use crate::machine::StateMachine;

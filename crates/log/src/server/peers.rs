@@ -1,6 +1,7 @@
 //! The other replicas: how this one reaches them, and what it does with their messages.
 //!
-//! Each replica calls the others at their addresses for clients, and sends requests over the connections that it has opened. Answers are believed only there.
+//! Each replica connects to the client addresses of the others and sends its requests there. It trusts answers only on connections that it
+//! has opened.
 
 use super::connections::{Connection, Flow};
 use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};

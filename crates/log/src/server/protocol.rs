@@ -5,9 +5,9 @@ use heardof_net::Waker;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// A protocol of clients.
+/// The protocol that a server speaks with its clients.
 pub trait Protocol {
-    /// What the protocol keeps of a connection.
+    /// The protocol's state for one connection.
     type Connection: Default;
     /// Reads what a client has sent. Returns how many bytes are used, or `None` to close the connection. Commands that are submitted are executed, and answered in order.
     fn hear(&mut self, connection: &mut Self::Connection, bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize>;
@@ -17,7 +17,7 @@ pub trait Protocol {
     fn waits<'a>(&self, _connection: &'a Self::Connection) -> Option<Wait<'a>> {
         None
     }
-    /// What it waits for may be there, or it is to wait no longer: it may submit a command again.
+    /// Called when the awaited name may have appeared, or the wait has ended. The connection may submit a command again.
     fn wake(&mut self, _connection: &mut Self::Connection, _why: Wake, _replica: &mut dyn ReplicaHandle) {}
     /// The commands of the program that this replica is part of, if it has any besides those of clients.
     fn embedded(&mut self) -> Option<&mut dyn Embedded> {
@@ -48,9 +48,9 @@ pub struct Figures {
 
 /// What a protocol may ask of the replica, on behalf of one client.
 pub trait ReplicaHandle {
-    /// Has a command executed. If it has more than [`MAX_COMMAND`](crate::MAX_COMMAND) bytes, it is refused, and the connection is closed.
+    /// Submits a command. One of more than [`MAX_COMMAND`](crate::MAX_COMMAND) bytes is refused, and the connection is closed.
     fn submit(&mut self, command: &[u8]);
-    /// How many more commands this client should have executed for now. Bytes that the protocol does not use come again later.
+    /// How many more commands this client should submit for now. Bytes that the protocol does not consume are offered again later.
     fn room(&self) -> usize {
         usize::MAX
     }
@@ -91,7 +91,7 @@ pub trait ReplicaHandle {
     fn random(&mut self) -> u64 {
         crate::new_number()
     }
-    /// Ends the waiting of another client. Returns whether it has waited.
+    /// Unblocks another client. Returns whether it was blocked.
     fn unblock(&mut self, _client: u64, _why: Wake) -> bool {
         false
     }
@@ -111,13 +111,13 @@ pub struct Wait<'a> {
 pub enum Wake {
     /// What it waits for may be there.
     Ready,
-    /// Its time is over.
+    /// The wait has timed out.
     Over,
-    /// Another client has ended its waiting.
+    /// Another client has unblocked it.
     Refused,
 }
 
-/// A program that has a replica in itself.
+/// A program that embeds a replica.
 pub trait Embedded {
     /// The replica takes commands from now on, and `waker` makes it look for them. Called again when the replicas have changed: then it has forgotten
     /// the commands that are not executed, and the program submits them again.

@@ -1,4 +1,4 @@
-//! How a replica ends when it is asked to: it answers what its clients wait for, and hands over if it leads.
+//! Graceful shutdown: the replica answers its clients' open requests, and hands over if it leads.
 
 use super::{Protocol, Server};
 use crate::events::Event;

@@ -1,7 +1,8 @@
 //! How a replica without a disk starts: may an earlier incarnation of it have voted?
 //!
-//! It asks all others again and again until it knows. The log begins where no replica knows of an earlier incarnation; later, half of all have to remember where they were.
-//! The others may start at the same time, and stop at any: the test below goes through all orders in which that can happen to three.
+//! It polls all others until it knows. A new log begins if no replica knows of an earlier incarnation; later, half of all replicas must
+//! remember their position. The others may start at the same time and stop at any time: the test below covers all interleavings for three
+//! replicas.
 
 use super::messages::kind;
 use super::{Protocol, Server};

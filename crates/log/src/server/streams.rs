@@ -1,4 +1,4 @@
-//! The state for a replica that is behind, while it is written: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
+//! Streams the state to a lagging replica: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
 
 use super::transfer::{SILENT, StateSender, StateSource, free};
 use super::{Protocol, Server};

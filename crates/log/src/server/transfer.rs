@@ -1,12 +1,12 @@
-//! The state on its way from one replica to another while it is still being written there, and already read here.
+//! Streams the state from one replica to another.
 //!
 //! ```text
 //!   source    state ──► a thread writes parts ──► connection       as far as they were asked for, and a little ahead
 //!   receiver  connection ──► a thread reads parts ──► state        it replaces the own one when all of it has come, with the right digest
 //! ```
 //!
-//! So no replica holds the written state as a whole, and it is written, sent and read at the same time. The bytes are those of [`Replica::snapshot`]. The state at the source is
-//! frozen: when a connection has ended, it is written again, and sent from where the receiver was.
+//! The state is written, sent and read concurrently, so no replica holds all of its bytes. They are those of [`Replica::snapshot`]. The
+//! state at the source is frozen: after a lost connection it is written again, and sent from the receiver's position.
 
 use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
 use crate::replica::Replica;
@@ -94,7 +94,7 @@ impl StateSource {
                 frame(out, kind::PART, &[&self.id.to_le_bytes(), &u64::to_le_bytes(place), part]);
             }
             place += part.len() as u64;
-            // An error: nobody needs it any more.
+            // Sending fails if the state is no longer needed.
             out.len() < PIECE || pieces.send((place, std::mem::replace(out, room(spare)))).is_ok()
         };
         let mut take = |mut bytes: &[u8]| {
@@ -125,7 +125,7 @@ impl StateSource {
 pub(crate) struct StateSender {
     /// Which state.
     pub id: u64,
-    /// Who has asked for it.
+    /// The connection that requested it.
     pub to: ClientId,
     /// What it has asked for ends here, and what it was sent.
     asked: u64,
@@ -160,7 +160,7 @@ impl StateSender {
         {
             out.extend_from_slice(&piece);
             self.sent = place;
-            // Once everything is written nobody needs it.
+            // The writer needs no buffer once it has finished.
             let _ = self.spare.send(piece);
         }
         out.len() > before

@@ -1,7 +1,7 @@
-//! Whether all replicas know the same commands. While replicas are replaced one after the other, some are of an earlier version, and a command that they do not know would
-//! lead them to another state.
+//! Whether all replicas know the same commands. During a rolling upgrade some run an earlier version, and an unknown command would make
+//! their state diverge.
 //!
-//! A log that was begun by replicas of an earlier version goes on with their commands until each replica has answered that it is of this one.
+//! A log that replicas of an earlier version began allows only their commands until every replica has reported the current version.
 
 use super::messages::kind;
 use super::{Protocol, Server};

@@ -1,6 +1,6 @@
-//! Clients that wait until there is something for them: each is woken when it may be there, or when its time is over.
+//! Blocked clients: each is woken when a name that it waits for may have appeared, or when its wait times out.
 //!
-//! What they wait for has names. Of the clients that wait for the same name the first one tries first; when it has what it wanted, the next one tries.
+//! Clients that wait for the same name retry in order: the next one is woken when the first has succeeded.
 
 use super::Wait;
 use crate::machine::StateMachine;

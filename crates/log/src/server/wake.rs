@@ -1,4 +1,4 @@
-//! Wakes the clients that wait, as for `BLPOP`, and notes those that begin to.
+//! Wakes blocked clients, as for `BLPOP`, and registers newly blocked ones.
 
 use super::connections::{Connection, Connections};
 use super::handle::{Calls, Handle, ServerState};

@@ -1,7 +1,7 @@
 //! Every slot of a run once more, in lock-step: what each process went through has to be an execution of the model, also where it crashed in between.
 //!
-//! Who comes back goes on with its last vote. For the others it has heard nobody meanwhile, and what it had heard before a vote that was not
-//! durable neither.
+//! A restarted process continues with its last vote. In the model it heard no process while it was down, and none of the messages that led
+//! to a vote that was not durable.
 
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
@@ -33,7 +33,7 @@ pub struct Recordings(BTreeMap<(u64, u64), Slot>);
 /// A process in the model.
 struct Player {
     state: State,
-    /// Its estimate before the last vote, and whether anybody has heard of that vote.
+    /// Its estimate before the last vote, and whether any process has heard of that vote.
     before: (Batch, Option<Phase>),
     is_known: bool,
 }
@@ -90,7 +90,7 @@ impl Slot {
         Ok((count, decision))
     }
 
-    /// The last life of a process that had begun by this round: what it did in an earlier one from there on nobody may have heard.
+    /// The last incarnation of a process that had begun by this round. From there on, no process may have heard an earlier one.
     fn life(&self, p: usize, round: usize) -> Option<&Life> {
         self.lives[p].iter().rev().find(|life| life.begun.round as usize <= round)
     }

@@ -81,11 +81,11 @@ pub struct Host {
 
 pub struct World {
     pub hosts: Vec<Host>,
-    /// With whom the log begins.
+    /// The initial members.
     first: Members,
-    /// Who the replicas are, as one has known that knew most. It may have forgotten that since, and then finds out again.
+    /// The newest members that any replica has known. It may have forgotten them since, and then learns them again.
     members: Members,
-    /// Who they may be next: leaders were asked for it.
+    /// The membership changes that leaders were asked for.
     to_be: Vec<Members>,
     pub now: u64,
     bits: u64,
@@ -100,7 +100,7 @@ pub struct World {
     recordings: Recordings,
     /// Before which slot each epoch has ended.
     ends: BTreeMap<u64, u64>,
-    /// The longest time without an answer to anybody, once there was one.
+    /// The longest time without an answer to any client, after the first answer.
     pub silence: u64,
     answered: u64,
     restarts: u64,
@@ -252,7 +252,7 @@ impl World {
         let n = self.hosts[who].places.len();
         let mut replica = Replica::recovered(Pid::new(who), n, self.origin(who), Counters::default(), past).expect("its own snapshot");
         let members;
-        // Who was there from the beginning is told so, others ask who the replicas are.
+        // Initial members are configured with the first membership; the others ask for the current one.
         let told = if self.first.place(member(who, 0).peer).is_some() { &self.first } else { &self.members };
         (replica, members) = replica.rejoin(told, member(who, 0).peer);
         if members.place(member(who, 0).peer).is_none() {
@@ -264,8 +264,8 @@ impl World {
         self.starts_again(who, Host::new(who, self.bits, &members, replica, Some(disk)));
     }
 
-    /// The replicas have changed: one that stays goes on as a process of the new cluster, one that is removed when the others can do without it, and
-    /// who is new begins.
+    /// Handles a membership change: a remaining replica continues in the new cluster, a removed one stops when the others can do without
+    /// it, and a new one starts.
     fn moves(&mut self, who: usize) {
         let Host { replica, .. } = &self.hosts[who];
         let (next, applied) = (replica.members().clone(), replica.applied());
@@ -427,7 +427,7 @@ impl World {
             disk.number += u64::from(disk.writes.is_some());
             begins = disk.writes.is_some().then_some(disk.number);
         }
-        // Nobody waits: who does would wait for ever.
+        // Start over only while no write is pending: an instance that waits for one would wait forever.
         if !knows && disk.writes.is_none() && disk.keeping.is_none() {
             disk.begin_again(replica);
         }
@@ -507,8 +507,8 @@ impl World {
                 self.deliver(to, flight);
                 self.turn(to, clients_go_on);
             } else if alive && (slow > 0 || matches!(flight, Flight::Written(_))) {
-                // The disk does not pause, but who looks at it does; and who is slow comes to everything in the end.
-                // One after the other: if all were looked at whenever it is free, a long queue would take the square of its length.
+                // The disk does not pause, but its replica does; a slow replica handles every event eventually. Events are scheduled one
+                // after the other: retrying all whenever it is free would take quadratic time.
                 let free = paused.max(self.hosts[to].queue);
                 self.hosts[to].queue = free + slow / 2;
                 self.flights.push(Reverse((free, number, to, flight)));
@@ -523,7 +523,7 @@ impl World {
         }
     }
 
-    /// Where everybody is.
+    /// Describes the state of all replicas.
     pub fn told(&self) -> String {
         let tell = |host: &Host| {
             let Host { replica, node, .. } = host;
@@ -569,7 +569,7 @@ impl World {
         self.recordings.replay(decided).unwrap_or_else(|what| panic!("{case}: {what}"))
     }
 
-    /// The network heals, and everybody alive gets the answers it waits for and catches up.
+    /// The network heals, and every live replica gets its outstanding answers and catches up.
     pub fn heal(&mut self, case: &str) {
         (self.net, self.disks) = (Network { delay: 100_000, ..Network::default() }, MS);
         self.hosts.iter_mut().for_each(|host| host.slow = 0);

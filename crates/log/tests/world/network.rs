@@ -1,6 +1,6 @@
 //! What happens to messages on their way.
 
-/// Who does not hear whom for a while.
+/// The links that are cut for a while.
 #[derive(Clone, Copy, Debug)]
 pub enum Cut {
     /// Two parts: those whose bits are set, and the others.
@@ -11,7 +11,7 @@ pub enum Cut {
     Isolate(usize),
     /// The first does not hear the second.
     OneWay(usize, usize),
-    /// One hears nobody, and is heard.
+    /// One replica can send but not receive.
     Deaf(usize),
     /// The links of one come and go.
     Flap(usize),

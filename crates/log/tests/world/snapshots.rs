@@ -7,7 +7,7 @@ use std::ops::Range;
 /// So many bytes of a snapshot are in one part: even a short one has several.
 const PART: u32 = 2000;
 
-/// What replicas say to each other of snapshots. The first number is the place of who says it.
+/// The messages of a snapshot transfer. The first number is the sender's index.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Transfer {
     Offer(usize, SnapshotId),
@@ -20,14 +20,14 @@ pub enum Transfer {
 /// What a host has of snapshots.
 #[derive(Default)]
 pub struct Snapshots {
-    /// One for all who ask.
+    /// One snapshot for all replicas that ask.
     shared: Option<Snapshot>,
-    /// What it takes, from whom, and since when.
+    /// The source, the snapshot being received, and the time from which its time-out counts.
     incoming: Option<(usize, Incoming, u64)>,
 }
 
 impl World {
-    /// Somebody asks for the log from this slot on.
+    /// A replica asks for the log from this slot on.
     pub fn tell_log(&mut self, from: usize, to: usize, slot: u64) {
         let replica = &self.hosts[from].replica;
         let mut told: Vec<Flight> = replica.log_time().map(Flight::Time).into_iter().collect();
@@ -40,7 +40,7 @@ impl World {
         told.into_iter().for_each(|flight| self.send(from, to, flight));
     }
 
-    /// Somebody is behind, and the log does not go back so far.
+    /// A replica is further behind than the log goes back.
     fn offer(&mut self, from: usize, to: usize, slot: u64) {
         let Host { replica, snapshots, .. } = &mut self.hosts[from];
         let shared = snapshots.shared.take().filter(|shared| shared.id().slot > slot);
@@ -83,7 +83,7 @@ impl World {
                 }
                 let Some((_, whole, _)) = incoming.take_if(|(_, incoming, _)| incoming.is_complete()) else { return };
                 for session in replica.restore(&whole.into_whole().expect("what was offered")).expect("a snapshot") {
-                    // Nobody knows what came of its commands: the client goes, and another one comes.
+                    // The outcome of its commands is unknown, so a new client replaces it.
                     waits[session as usize].clear();
                     first[session as usize] = replica.next(session);
                 }

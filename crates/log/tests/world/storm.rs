@@ -30,7 +30,7 @@ impl World {
         if !self.hosts[who].alive {
             return;
         }
-        // As many as a majority can do without crash, also of those who are to be the replicas; others only pause, or forget everything.
+        // Crashes leave a majority alive, also of the proposed members; other replicas only pause or lose their state.
         let is_there = |place: usize| self.hosts.get(place).is_none_or(|host| host.alive && host.replica.is_member());
         let can_do_without = |members: &Members| {
             let gone = members.list.iter().map(super::place_of).filter(|place| *place != who && !is_there(*place)).count();
@@ -66,7 +66,7 @@ impl World {
         let next = if self.chance(2) == 0 && self.hosts.len() < 9 {
             members.with(member(self.hosts.len(), 1 + self.sent))
         } else {
-            // Those who have gone first; of the others only as many as can be done without.
+            // Remove crashed replicas first; of the others, only as many as can be spared.
             let who =
                 gone.first().copied().unwrap_or_else(|| super::place_of(&members.list[self.chance(members.list.len() as u64) as usize]));
             match members.without(member(who, 0).peer) {

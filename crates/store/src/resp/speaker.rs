@@ -213,7 +213,7 @@ impl Speaker {
     /// What comes before a command.
     fn head(&self, random: bool, is_marked: bool, replica: &mut dyn ReplicaHandle) -> Vec<u8> {
         let mut head = if self.three { vec![THREE] } else { vec![] };
-        // Where everybody is to do the same as a replica of an earlier version there is no chance.
+        // No randomness while all replicas must behave like those of an earlier version.
         if random && replica.version() != Some(EARLIER) {
             head.push(SEED);
             head.extend_from_slice(&replica.random().max(1).to_le_bytes());
@@ -402,7 +402,7 @@ impl Speaker {
                 self.says(replica, "+OK");
             }
             ("SETNAME", _, 2) => self.says(replica, "-ERR Client names cannot contain spaces, newlines or special characters."),
-            // It only says who the client is; nothing is ever evicted or tracked; and answers are always given.
+            // SETINFO only describes the client; nothing is ever evicted or tracked; and replies are always on.
             ("SETINFO", _, 3) | ("NO-EVICT", "ON" | "OFF", 2) | ("TRACKING", "OFF", 2) | ("REPLY", "ON", 2) => self.says(replica, "+OK"),
             ("TRACKING", ..) => self.says(replica, "-ERR CLIENT TRACKING: the store does not tell clients which keys have changed"),
             ("UNBLOCK", _, 2 | 3) => match (number, &*word(2)) {

@@ -1,6 +1,6 @@
 //! Which commands there are, and how many words each has.
 
-/// Who answers a command.
+/// Which part of the store answers a command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Group {
     Strings,

@@ -19,7 +19,7 @@ fn element(at: i64, length: usize) -> Option<usize> {
     usize::try_from(if at < 0 { at.saturating_add(length as i64) } else { at }).ok().filter(|at| *at < length)
 }
 
-/// How long a client waits, in seconds: whoever waits for it knows.
+/// Validates a time-out in seconds. The client's connection does the waiting.
 pub(super) fn check_patience(time: &[u8]) -> Answer {
     match super::numbers::float(time) {
         Ok(time) if time < 0.0 => Err("-ERR timeout is negative\r\n"),

@@ -1,4 +1,4 @@
-//! Locks: who has one has it until it is given back, or its owner's lease ends.
+//! Locks: an owner holds a lock until it releases it or its lease expires.
 //!
 //! ```text
 //!   LEASE worker-7 10000      the session `worker-7` lives for ten seconds more: say it again before they are over
@@ -7,8 +7,8 @@
 //!   END worker-7              how many of its locks are free now
 //! ```
 //!
-//! An owner that pauses may believe for a while that it still has a lock that is another's by now. So it shows its number with everything that it asks of what the lock is
-//! for, and that refuses numbers smaller than the greatest it has seen (a fencing token).
+//! After a pause, an owner may believe that it still holds a lock that has passed to another. So it sends its number with every request to
+//! the protected resource, which refuses numbers below the greatest it has seen (a fencing token).
 //!
 //! Source of both ideas: Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006, sections 2.4 and 2.8.
 
@@ -17,7 +17,7 @@ use super::{Answer, Bytes, NO_TIME, SYNTAX, integer};
 use crate::encoding::put_request;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// All locks, and who may have some.
+/// All locks, and the leases of their possible owners.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Locks {
     /// Owner and number, by lock.
@@ -47,7 +47,7 @@ impl Locks {
                 let next = self.last + 1;
                 let (by, number) = self.held.entry(lock.to_vec()).or_insert_with(|| (owner.to_vec(), next));
                 self.last = self.last.max(*number);
-                // Who asks again, not knowing what came of it, is told the same.
+                // An owner that retries after a lost reply gets the same number.
                 if by == owner { out.number(*number) } else { out.nothing() }
             }
             ("UNLOCK", [lock, owner]) => {

@@ -116,7 +116,7 @@ impl Store {
         self.write_with(out, &mut |_| ());
     }
 
-    /// The same in pieces; false: nobody takes them any more.
+    /// The same in pieces. Returns false if `take` refuses a piece.
     pub(super) fn write_pieces(&self, take: &mut TakePiece<'_>) -> bool {
         let (mut out, mut is_wanted) = (Vec::with_capacity(2 * PIECE), true);
         self.write_with(&mut out, &mut |out| {

@@ -38,7 +38,7 @@ pub fn heard(stream: &mut TcpStream, patience: Duration) -> Option<Vec<u8>> {
 fn a_part_of_the_log_is_asked_for_once() {
     const PARTS: u64 = 40;
     let mut cluster = Cluster::new(2);
-    // At a port that is never given back: others, who look for free ones, might take it.
+    // Never release the port: another test that looks for a free one might take it.
     let listener = TcpListener::bind("127.0.0.1:0").expect("there are free ports");
     cluster.client_addresses[1] = listener.local_addr().expect("it is bound");
     let begun = now();

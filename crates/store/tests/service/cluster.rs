@@ -94,7 +94,7 @@ impl Cluster {
         assert!(sent.is_ok_and(|status| status.success()), "kill {signal}");
     }
 
-    /// Who leads, as the first knows that says that it does.
+    /// The first replica that reports that it leads.
     pub fn leader(&self) -> usize {
         let until = now() + PATIENCE;
         let leads = |address: &SocketAddr| {
@@ -155,7 +155,7 @@ impl Client {
         }
     }
 
-    /// Says a line and reads one; `None`: nobody knows what came of it.
+    /// Sends a line and reads one; `None` if the outcome is unknown.
     pub fn ask(&mut self, request: &str) -> Option<String> {
         self.0.get_mut().write_all(format!("{request}\r\n").as_bytes()).ok()?;
         let mut answer = String::new();
@@ -281,7 +281,7 @@ pub fn under_load(client_addresses: &[SocketAddr], start: Instant, happens: impl
     })
 }
 
-/// How long nobody was answered at most, in milliseconds, among answers from one time to another, in nanoseconds.
+/// The longest gap between answers, in milliseconds, between the times `from` and `to`, in nanoseconds.
 pub fn silence(history: &[Operation<Counter>], from: u64, to: u64) -> u64 {
     let mut times: Vec<u64> = history.iter().filter_map(|o| o.returned.map(|(at, _)| at)).filter(|at| (from..to).contains(at)).collect();
     times.extend([from, to]);

@@ -1,7 +1,7 @@
-//! Replicas that pause, networks that part them, disks without room: what clients were told stays true, and they are answered again soon.
+//! Paused replicas, network partitions and full disks: acknowledged results stay valid, and clients are soon answered again.
 //!
-//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` does each twenty times and says how long nobody was answered.
-//! Networks and disks are made for the test (namespaces, tmpfs). That needs root; without, it says `NOT TESTED`.
+//! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` injects each twenty times and prints the length
+//! of the outages. The test creates its networks and disks (namespaces, tmpfs). That needs root; without it, the test prints `NOT TESTED`.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, under_load};
 use heardof_linear::broken;
@@ -30,7 +30,7 @@ struct Nets {
 
 impl Nets {
     fn new(n: usize) -> Option<Nets> {
-        // Whoever makes the bridge of this name has its addresses. Other names are its own: the system takes its time to forget them.
+        // The test that creates this bridge owns its addresses. Other names are unique to the test: the system is slow to release them.
         let number = (0..250).find(|number| does(&format!("ip link add heardof{number} type bridge")))?;
         let bridge = format!("heardof{number}");
         let names: Vec<String> = (0..n).map(|k| format!("hd{}-{k}", std::process::id())).collect();
@@ -78,7 +78,7 @@ enum Fault {
 }
 
 impl Fault {
-    /// Between whom nothing goes through, if the first of n leads.
+    /// The pairs of replicas whose link is cut, for n replicas with this leader.
     fn cuts(self, n: usize, leader: usize) -> Vec<(usize, usize)> {
         let others = || (0..n).filter(move |k| *k != leader);
         let (out, back) = (others().map(|k| (leader, k)), others().map(|k| (k, leader)));

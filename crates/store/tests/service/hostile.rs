@@ -1,4 +1,4 @@
-//! Clients that mean harm, or err: nobody else notices.
+//! Hostile or faulty clients do not affect other clients.
 //!
 //! `CLIENTS=10000 cargo test --release -p heardof-store --test service hostile -- --nocapture` has ten thousand of them at once, and says what that costs.
 
@@ -20,7 +20,7 @@ fn told(address: SocketAddr, said: &[u8]) -> String {
     String::from_utf8_lossy(&answer).into_owned()
 }
 
-/// How long a command of somebody else takes at most, of a few.
+/// The longest latency of a few commands from another client.
 fn others_wait(address: SocketAddr) -> Duration {
     let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
     let one = |_| {
@@ -49,7 +49,7 @@ fn who_says_nonsense_is_told_so() {
         let answer = told(address, said);
         assert!(answer.contains(expected), "{name}: {answer:?}");
     }
-    // Whatever that is taken for: it ends, and harms nobody.
+    // However the noise is parsed, the connection ends and other clients are unaffected.
     told(address, &[&noise, &b"\r\n*x\r\n"[..]].concat());
     let after = memory(&cluster, 1);
     println!("{before} MB before, {after} MB after; others wait {:?} at most", others_wait(address));

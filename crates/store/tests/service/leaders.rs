@@ -1,6 +1,7 @@
 //! Real replicas in processes of their own: any client can use any of them, and when the leader is killed nothing that was acknowledged is lost.
 //!
-//! `KILLS=100 cargo test --release -p heardof-store --test service -- --nocapture` kills a hundred leaders and says how long nobody was answered.
+//! `KILLS=100 cargo test --release -p heardof-store --test service -- --nocapture` kills a hundred leaders and prints the length of the
+//! outages.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, takes_part, under_load};
 use heardof_linear::broken;
@@ -24,10 +25,10 @@ fn every_replica_answers_every_client() {
         client.0.read_line(&mut value).expect("the value");
         assert_eq!(value, "hello\r\n");
     }
-    // Who speaks something else harms nobody.
+    // A client that speaks another protocol does no harm.
     let mut stranger = Client::new(cluster.client_addresses[0], until).expect("it lets clients in");
     assert_eq!(stranger.ask("*1\r\n:3").as_deref(), Some("-ERR Protocol error: expected '$' and a length"));
-    // Nor does who claims to be a replica, and to know what slot 5 has decided.
+    // Nor does one that poses as a replica and sends a decision for slot 5.
     let mut liar = Client::new(cluster.client_addresses[0], until).expect("it lets clients in");
     let decided = [&[0, 35, 0, 0, 0, 3, 5][..], &[0; 7], &[0; 26]].concat();
     liar.0.get_mut().write_all(&decided).expect("it is not refused yet");

@@ -1,4 +1,4 @@
-//! Limits of the system: open files, connections that nobody uses, lines that are too long.
+//! Limits of the system: open files, idle connections, lines that are too long.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, now};
 use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Setup, StateMachine};

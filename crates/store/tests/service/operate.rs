@@ -1,4 +1,4 @@
-//! What people do who look after replicas: the configuration file, certificates, signals, figures.
+//! Operating replicas: the configuration file, certificates, signals, metrics.
 
 use crate::cluster::{Client, Cluster, PATIENCE, eventually, folder, now, silence, spawned, under_load};
 use heardof_linear::broken;
@@ -73,7 +73,7 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     assert!(
         Client::new(cluster.client_addresses[1], until).expect("it listens").ask("GET greeting").is_none_or(|said| !said.contains("hello"))
     );
-    // Who is to change the replicas has to show a certificate.
+    // A membership change requires a certificate.
     let of = |folder: &std::path::Path| admin::Access::of("", Some(folder)).expect("they are there");
     assert_eq!(admin::members(&of(&certificates), cluster.client_addresses[0]).expect("it answers").list.len(), 3);
     assert!(

@@ -114,7 +114,7 @@ fn a_snapshot_is_asked_for_in_parts_and_handed_on() {
     }
     assert!(asked.len() == 1 && asked[0] == (0..given.id().length), "each part is asked for once: {asked:?}");
 
-    // Its own log begins where the snapshot ends. Whoever asks is offered one, however often.
+    // Its own log begins where the snapshot ends. Every request gets an offer of a snapshot, however often it is repeated.
     let mut asker = TcpStream::connect(cluster.client_addresses[0]).expect("it listens");
     asker.write_all(&[0]).expect("it is let in");
     let mut offers = vec![];

@@ -7,7 +7,7 @@ use std::io::Write;
 #[test]
 fn replicas_of_an_earlier_release_are_replaced_one_by_one() {
     let Some(earlier) = std::env::var("HEARDOF_EARLIER").ok().filter(|path| !path.is_empty()) else {
-        // Nobody to tell is no reason to fail.
+        // A closed stderr must not fail the test.
         let _ = writeln!(std::io::stderr(), "NOT TESTED: the upgrade; it needs HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)");
         return;
     };

@@ -38,7 +38,7 @@ fn nothing_to_take_is_no_answer() {
             ("BLPOP a b 0", "-WRONGTYPE Operation against a key holding the wrong kind of value"),
         ],
     );
-    // Who has waited does not care for what else is there by now.
+    // A retry after blocking ignores keys that now hold another type.
     let mut answer = vec![];
     store.apply(&[&[AGAIN, NEW][..], b"*4\r\n$5\r\nBLPOP\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\n0\r\n"].concat(), &mut answer);
     assert_eq!(answer, b"*2\r\n$1\r\nb\r\n$1\r\n3\r\n");
