@@ -88,7 +88,7 @@ impl Counterexample {
                         continue;
                     }
                     if self.byzantine.contains(q) {
-                        return Err(format!("round {}: nothing is said of what {q} sends to {p}", round.number));
+                        return Err(format!("round {}: the message from Byzantine {q} to {p} is missing", round.number));
                     }
                     let sent = machine.send(k, &states[q.index()], &moment(*q)).map_err(|e| e.to_string())?;
                     if let Some(m) = sent.message_to(p) {

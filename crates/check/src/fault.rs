@@ -130,7 +130,7 @@ pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
         if values.len() > SHOWN {
             names.push(format!(".. ({} values)", values.len()));
         }
-        let names = if names.is_empty() { format!("no {} of its own", round.message) } else { names.join(", ") };
+        let names = if names.is_empty() { format!("no enumerated {}", round.message) } else { names.join(", ") };
         format!("in {} {names}", round.name)
     };
     let rounds: Vec<String> = a.rounds.iter().zip(&fault.forgeries).map(of).collect();

@@ -101,7 +101,7 @@ pub fn induction(
         }
     }
     if a.rounds.len() > 1 && a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { .. })) {
-        report.notes.push("stages of progress are looked at from reachable states only (see `check` without --induction)".into());
+        report.notes.push("stages of progress are checked from reachable states only (see `check` without --induction)".into());
     }
     Ok(report)
 }
@@ -477,7 +477,7 @@ impl Search<'_, '_> {
                 let name = self.a.specs[*spec].name.clone();
                 let before = number == 0 && self.all(&specs, row)?;
                 if before && !self.all(&specs, new)? {
-                    self.report(row, Some(new), name.clone(), format!("stage {} (`{name}`) does not stay", stage + 1))?;
+                    self.report(row, Some(new), name.clone(), format!("stage {} (`{name}`) is not stable", stage + 1))?;
                 }
             }
         }

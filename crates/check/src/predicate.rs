@@ -60,7 +60,7 @@ impl Rule {
         let mut rule = Rule::default();
         for spec in specs {
             let unsupported = |why: String| Unsupported { predicate: spec.name.clone(), why };
-            let reason = |reason: &String| unsupported(format!("is native ({reason}) and has no text to take apart"));
+            let reason = |reason: &String| unsupported(format!("is native ({reason}) and cannot be analysed"));
             let body = spec.function.body.as_ref().map_err(reason)?;
             match spec.speaks {
                 Speaks::Heard => {}
@@ -68,7 +68,7 @@ impl Rule {
                 Speaks::HeardTwice => {
                     return Err(unsupported("relates several rounds; write it over one round, or with `kernel_before`".into()));
                 }
-                Speaks::State | Speaks::Step | Speaks::Size => return Err(unsupported("does not speak of heard-of sets".into())),
+                Speaks::State | Speaks::Step | Speaks::Size => return Err(unsupported("does not refer to heard-of sets".into())),
             }
             let names = spec.function.params.clone();
             let ho = names.last().ok_or_else(|| unsupported("has no parameter".into()))?.clone();

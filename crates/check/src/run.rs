@@ -127,7 +127,7 @@ pub(crate) fn cases(
     let last = *sizes.end();
     for n in sizes {
         if n > MAX_N {
-            let size = format!("{n} processes have 2^{} heard-of assignments a round", n * n);
+            let size = format!("{n} processes have 2^{} heard-of assignments per round", n * n);
             return Err(CheckError::TooLarge { what: format!("n = {n}"), size, advice: format!("lower -n to at most {MAX_N}") });
         }
         let phases = options.phases(a, n);
@@ -252,7 +252,7 @@ pub fn check_reporting(
     let mut report = assemble(a, &facts, &sizes, outcomes);
     if let Some((n, found)) = glanced {
         report.violations = smallest_of_each(report.violations.into_iter().chain(found).collect());
-        report.notes.push(format!("n = {n} was looked at, too, for a few rounds: there the thresholds of the text leave least room"));
+        report.notes.push(format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size"));
     }
     report.notes.extend(left_out.chunk_by(|(n, _), (next, _)| n == next).map(|those| {
         let (n, parameters) = &those[0];
@@ -261,7 +261,7 @@ pub fn check_reporting(
             (_, 0) => format!(" and {parameters}"),
             (_, others) => format!(" and {parameters}, and with {others} other parameters"),
         };
-        format!("left out, because it takes long: n = {n}{with}; `-n {n}` looks at it")
+        format!("left out, because it takes long: n = {n}{with}; check it with `-n {n}`")
     }));
     Ok(report)
 }
@@ -387,7 +387,7 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
     match halt {
         Halt::States(count) => CheckError::TooLarge {
             what,
-            size: format!("more than {count} states from one first configuration"),
+            size: format!("more than {count} states from one initial configuration"),
             advice: "lower -n, --values or --phases".into(),
         },
         Halt::Assignments(count) => {

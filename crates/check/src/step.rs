@@ -199,11 +199,11 @@ impl<'m> Stepper<'m> {
             let state = self.set.machine.init(input, &moment)?;
             if moment.drew.get() || first.as_ref().is_some_and(|first| *first != state) {
                 // They would be those of the first round as well.
-                return Err(Stuck::Sort("the first state depends on a coin or on a request, which is not explored".into()));
+                return Err(Stuck::Sort("the initial state depends on a coin or on a request, which is not explored".into()));
             }
             first = Some(state);
         }
-        let state = first.ok_or_else(|| Stuck::Sort("no first state".into()))?;
+        let state = first.ok_or_else(|| Stuck::Sort("no initial state".into()))?;
         Ok(self.locals.number(state))
     }
 

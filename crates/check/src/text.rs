@@ -101,7 +101,7 @@ impl Facts {
                 || counts_in_words(a).unwrap_or(true),
             uses_coordinator,
             uses_kernel: unread.spec.is_some() || uses_kernel(a),
-            asymmetric: unread.any().map(|name| format!("`{name}` has no text, and may tell them apart")).or_else(|| asymmetric(a)),
+            asymmetric: unread.any().map(|name| format!("`{name}` is native and may use process ids")).or_else(|| asymmetric(a)),
             split,
             first_as_set: split && a.specs.iter().all(|s| s.function.body.as_ref().is_ok_and(first_only_quantified)),
             leader_at_boundary: leader_at_boundary(a),
@@ -192,13 +192,13 @@ fn asymmetric(a: &Algorithm) -> Option<String> {
     }
     for name in ["index", "successor", "rotate", "rotate_from"] {
         if calls(a, &[name]) {
-            return Some(format!("`{name}` tells processes apart"));
+            return Some(format!("`{name}` distinguishes processes"));
         }
     }
     match ordered(a) {
         Ok(sorts) if sorts.iter().any(holds_pid) => Some("process ids are compared by order".into()),
         Ok(_) => None,
-        Err(_) => Some("the sorts of the text are not known".into()),
+        Err(_) => Some("the sorts of the algorithm could not be inferred".into()),
     }
 }
 

@@ -63,7 +63,7 @@ fn sizes_and_parameters_out_of_range_are_refused() {
     let last_voting = || described::<LastVoting<u64>>();
     let huge = Options { n: Some(13..=13), ..Options::default() };
     let error = check(&Interpreted::new(last_voting()), &huge, &|_| {}).expect_err("13 processes");
-    let expected = "n = 13: 13 processes have 2^169 heard-of assignments a round; lower -n to at most 12";
+    let expected = "n = 13: 13 processes have 2^169 heard-of assignments per round; lower -n to at most 12";
     assert_eq!(error.to_string(), expected);
     let unknown = Options { parameters: vec![("frist".into(), Datum::Bool(true))], ..small() };
     assert_eq!(refusal(last_voting(), &unknown), "no parameter `frist`: there are first, shortcut");
@@ -82,7 +82,7 @@ fn sizes_that_nobody_asked_for_and_that_take_long_are_left_out_and_named() {
     };
     let (looked, left_out) = sizes(Options { limit_unasked: 30, ..Options::default() });
     assert_eq!(looked, [1, 2]);
-    assert_eq!(left_out[0], "left out, because it takes long: n = 3; `-n 3` looks at it");
+    assert_eq!(left_out[0], "left out, because it takes long: n = 3; check it with `-n 3`");
     assert_eq!(left_out.len(), 3);
     // Who asks for a size gets it, and the smallest is looked at in any case.
     assert_eq!(sizes(Options { limit_unasked: 0, n: Some(3..=3), ..Options::default() }), (vec![3], vec![]));

@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Fault-tolerant distributed algorithms: one Rust text, checked, explained and run.
+/// Fault-tolerant distributed algorithms: written once in Rust, then checked, explained and run.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof",
@@ -37,9 +37,9 @@ pub enum Command {
     Prove(Prove),
     /// Checks certificates of proofs, independently of the prover
     Certify(Certify),
-    /// Answers SMT-LIB files with sets and cardinalities, for any number of processes
+    /// Solves SMT-LIB formulas with sets and cardinalities, for any number of processes
     Solve(Solve),
-    /// Mutates the text and shows which n notice which mutation, and which are proved to be none
+    /// Mutates an algorithm and shows which n kill each mutant, and which mutants are proved correct
     Mutants(Mutants),
     /// Simulates the real node under every kind of fault, and replays every run in lock-step
     Simulate(Simulate),
@@ -47,13 +47,13 @@ pub enum Command {
     Run(Run),
     /// Runs a local cluster of OS processes, prints decisions and the verdict
     Cluster(Cluster),
-    /// Makes certificates for a cluster whose connections are secured
+    /// Creates TLS certificates for a cluster
     Certificates(Certificates),
     /// Replays recorded runs in lock-step and compares every local state
     Replay(Replay),
-    /// Puts an algorithm under load: decisions a second, CPU and latency of each
+    /// Puts an algorithm under load: decisions per second, CPU time and latency per decision
     Bench(Bench),
-    /// One minute that shows all of it
+    /// Runs a one-minute tour of the main commands
     Demo(Demo),
 }
 
@@ -63,16 +63,16 @@ pub enum Command {
     after_help = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment"
 )]
 pub struct List {
-    /// Only these: names, or files [default: all]
+    /// The algorithms to list: names or files [default: all]
     #[arg(value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Also the wrong variants kept as test data, with what is wrong with each
+    /// Also lists the wrong variants that serve as test data, each with its mistake
     #[arg(long)]
     pub wrong: bool,
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
-    /// Draws two runs of each algorithm on one page, for any browser: one in which nothing fails, and one that begins with much that does
+    /// Draws two runs of each algorithm on one HTML page: one without faults, and one that starts with many faults
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
     pub html: Option<PathBuf>,
 }
@@ -86,16 +86,16 @@ pub struct Explain {
     /// The algorithms: names, which `heardof list` shows, or files
     #[arg(required = true, value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Prints the text as the tools read it, one function a line, instead of the papers' notation
+    /// Prints the intermediate representation that the tools read, one function per line, instead of the papers' notation
     #[arg(long)]
     pub ir: bool,
-    /// Does it again whenever one of the files changes
+    /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
-    /// Where to draw a run in which nothing fails, and one that begins with much that does
+    /// Where to draw a run without faults, and one that starts with many faults
     #[command(flatten)]
     pub pictures: Pictures,
 }
@@ -104,25 +104,25 @@ pub struct Explain {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
-    heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\nA check speaks of the n it names and of no other: it is not a proof.\n\n\
+    heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\nA check covers only the sizes that it reports: it is not a proof.\n\n\
     Exit codes: 0 holds for these n; 1 violated, and the violation is shown; 2 usage or environment"
 )]
 pub struct Check {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Every algorithm but the wrong variants
+    /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
     /// Numbers of processes, `4` or `1..5`, both ends included
-    /// [default: 1..5, and 1..4 where a predicate relates processes to each other; up to the first n with room for a fault that is not
-    /// benign; what takes long is left out, and named]
+    /// [default: 1..5, or 1..4 if a predicate relates processes to each other; extended to the first n that admits a value fault or
+    /// Byzantine fault; sizes that take too long are skipped and reported]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// How many values an input can have: a number, or `n` for as many as there are processes
     #[arg(long, value_parser = parse::values, default_value = "2", value_name = "NUMBER|n")]
     pub values: Values,
-    /// How many phases to explore, where the text tells one phase from another; elsewhere all there are
+    /// How many phases to explore if the algorithm depends on the phase number; otherwise all phases are explored
     /// [default: 2; n + 1 where a phase is one round; 3 with --induction]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub phases: Option<usize>,
@@ -132,16 +132,16 @@ pub struct Check {
     /// Starts from every state that satisfies the invariants, reachable or not, and takes each round once
     #[arg(long)]
     pub induction: bool,
-    /// Without symmetry reduction: slower, the same verdict
+    /// Disables symmetry reduction: slower, with the same verdict
     #[arg(long)]
     pub no_reduction: bool,
-    /// Without liveness: safety and invariants only
+    /// Skips liveness: checks only safety and invariants
     #[arg(long)]
     pub no_liveness: bool,
-    /// Interprets the text instead of running the compiled functions: slower, the same verdict
+    /// Interprets the algorithm instead of running the compiled functions: slower, with the same verdict
     #[arg(long)]
     pub interpret: bool,
-    /// For each algorithm: after so long sizes that were not asked for are left out, and named
+    /// Time for each algorithm without -n; the remaining sizes are skipped and reported
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME", conflicts_with = "n")]
     pub time_limit: Duration,
     /// Worker threads [default: as many as cores]
@@ -150,7 +150,7 @@ pub struct Check {
     /// Where to draw what was found
     #[command(flatten)]
     pub pictures: Pictures,
-    /// Does it again whenever one of the files changes
+    /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
     /// Prints one JSON object
@@ -163,39 +163,39 @@ pub struct Check {
 #[command(
     after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  heardof prove last_voting --only anchored --certificates proofs\n  \
     heardof prove one_third_rule --infer\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
-    A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. The solver z3 (4.8.12 or newer) is the one of the PATH or of Python's packages; where there is none, pip fetches it.\n\n\
-    With --infer, liveness is not looked at.\n\n\
-    Exit codes: 0 all proved; 1 a condition is refuted, and the counterexample is explained, or vacuous, or a safety property is not proved \
-    from what was inferred; 2 usage or environment; 3 a condition is unknown or not covered"
+    A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
+    With --infer, liveness is skipped.\n\n\
+    Exit codes: 0 all proved; 1 a condition is refuted (the counterexample is explained) or vacuous, or a safety property is not proved \
+    from the inferred invariants; 2 usage or environment; 3 a condition is unknown or not covered"
 )]
 pub struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Every algorithm but the wrong variants
+    /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
     /// Only conditions whose name contains this
     #[arg(long, value_name = "TEXT")]
     pub only: Option<String>,
-    /// Shows the names of the conditions and proves none
+    /// Lists the names of the conditions without proving them
     #[arg(long)]
     pub list: bool,
-    /// Shows hypotheses and goal of each condition and proves none
+    /// Shows the hypotheses and the goal of each condition without proving it
     #[arg(long)]
     pub show: bool,
-    /// Deletes the invariants, infers others from the text, and proves the safety properties from them; prints them as Rust
+    /// Ignores the written invariants, infers new ones, proves the safety properties from them, and prints them as Rust
     #[arg(long, conflicts_with_all = ["only", "list", "show", "certificates", "explain", "html"])]
     pub infer: bool,
-    /// Also names conditions whose hypotheses were not shown to be true of some system; where they contradict each other, a condition is
-    /// VACUOUS with or without this
+    /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with contradictory hypotheses is VACUOUS even
+    /// without this option
     #[arg(long, conflicts_with_all = ["list", "show", "infer"])]
     pub vacuity: bool,
     /// Which solver: `z3`, `cvc5`, or `both`: z3 searches, and cvc5 confirms every proof
     #[arg(long, value_enum, default_value = "z3", value_name = "z3|cvc5|both", hide_possible_values = true)]
     pub solver: SolverChoice,
-    /// The work for one condition, as the time that an idle machine takes for it; a busy one may take three times as long. With --infer, a
-    /// condition is given up after a few seconds already
+    /// Work limit for one condition, as time on an idle machine; a busy machine may take three times as long. With --infer, the limit is a
+    /// few seconds at most
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     pub timeout: Duration,
     /// The seed of the solver's choices
@@ -204,19 +204,19 @@ pub struct Prove {
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
-    /// Reads from this file what proved conditions before, tries it first, and writes there what did now
+    /// A cache of the strategy that proved each condition: the prover tries that strategy first, then updates the file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show", "infer"])]
     pub ways: Option<PathBuf>,
     /// Writes the certificate of every proof into this folder
     #[arg(long, value_name = "FOLDER")]
     pub certificates: Option<PathBuf>,
-    /// Prints every proof in words: the facts that it needs, what they come from, and what is counted
+    /// Prints every proof in words: the facts that it needs, their sources, and its counting arguments
     #[arg(long, conflicts_with = "json")]
     pub explain: bool,
-    /// Writes every condition with its formulas, its verdict and its proof in words as one page into this file
+    /// Writes an HTML page with the formulas, the verdict and the proof in words of every condition
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
     pub html: Option<PathBuf>,
-    /// Does it again whenever one of the files changes
+    /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
     /// Prints one JSON object
@@ -235,13 +235,13 @@ impl Prove {
 #[derive(Arguments, Debug)]
 #[command(after_help = "Example: heardof solve majorities.smt2\n\n\
     The files are SMT-LIB 2.6 with finite sets and cardinalities as cvc5 writes them: sorts, functions, assertions, one check-sat.\n\
-    `sat` comes with a model that was checked; `unsat` means: for no number of processes.\n\n\
+    `sat` comes with a model that was checked; `unsat` means that no model exists for any number of processes.\n\n\
     Exit codes: 0 answered; 2 usage or environment; 3 unknown")]
 pub struct Solve {
     /// The files
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// About the most that one file may take; what is not decided by then is unknown
+    /// Approximate time limit for one file; after it the answer is unknown
     #[arg(long, value_parser = parse::duration, default_value = "9s", value_name = "TIME")]
     pub timeout: Duration,
     /// Prints one JSON object
@@ -252,14 +252,14 @@ pub struct Solve {
 /// `certify`
 #[derive(Arguments, Debug)]
 #[command(after_help = "Examples:\n  heardof certify proofs\n  heardof certify proofs paxos.rs\n\n\
-    The conditions are taken from the algorithms' texts. Every step of a proof is derived again from its condition by a program that shares\n\
+    The conditions are generated from the algorithms. Every step of a proof is derived again from its condition by a program that shares\n\
     nothing with the prover, and a solver confirms it.\n\n\
-    Exit codes: 0 all accepted; 1 one is rejected, and why; 2 usage or environment")]
+    Exit codes: 0 all accepted; 1 a certificate is rejected, and the reason is shown; 2 usage or environment")]
 pub struct Certify {
     /// The folder with the certificates that `prove --certificates` wrote
     #[arg(value_name = "FOLDER")]
     pub folder: PathBuf,
-    /// The files that the proofs are about, if the program does not have these algorithms
+    /// The source files of the proved algorithms, unless they are built into this program
     #[arg(value_name = "FILE")]
     pub algorithms: Vec<String>,
     /// Prints one JSON object
@@ -273,15 +273,15 @@ pub struct Certify {
     after_help = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  heardof simulate last_voting --seed 18\n  \
     heardof simulate --all --seeds 2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults loss,crash,split\n  \
     heardof simulate otr_half --seeds 50 --html run.html\n\n\
-    Every run is executed again by the lock-step model on the heard-of sets that the processes recorded: each state has to be the model's,\n\
-    and the properties have to hold. In the end everything is healed, and whoever can decide has to.\n\n\
-    Exit codes: 0 no run fails; 1 one does, and the smallest found is shown; 2 usage or environment"
+    Every run is replayed in the lock-step model on the heard-of sets that the processes recorded: each state has to match the model,\n\
+    and the properties have to hold. At the end the faults stop, and every process that can decide has to decide.\n\n\
+    Exit codes: 0 no run fails; 1 a run fails, and the smallest failing run found is shown; 2 usage or environment"
 )]
 pub struct Simulate {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Every algorithm but the wrong variants
+    /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
     /// How many runs of each algorithm
@@ -290,20 +290,20 @@ pub struct Simulate {
     /// The first seed
     #[arg(long, default_value = "0", value_name = "NUMBER", conflicts_with = "seed")]
     pub from: u64,
-    /// One run: what happens in it
+    /// Simulates only the run with this seed and shows its details
     #[arg(long, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Numbers of processes, `4` or `3..5`, both ends included [default: 1, 2, 3, 4, 5 and 7, most often 3 and 5]; of a list such as
-    /// `3,30,300` each is run by itself, and what a round costs is said
+    /// Numbers of processes, `4` or `3..5`, both ends included [default: 1, 2, 3, 4, 5 and 7, most often 3 and 5]. A list such as
+    /// `3,30,300` simulates each size separately and reports its cost per round
     #[arg(short, value_parser = parse::sizes, value_name = "SIZES")]
     pub n: Option<Sizes>,
     /// How many instances run at once [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub instances: Option<u64>,
-    /// The faults that there may be, such as `loss,crash`; `none` for none [default: all]
+    /// The kinds of fault to inject, such as `loss,crash`, or `none` [default: all]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
-    /// No further run begins after this time; how many there were is said
+    /// Starts no new run after this time, and reports the number of completed runs
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
     /// Worker threads [default: as many as cores]
@@ -329,10 +329,10 @@ pub struct Sizes {
 /// Where to draw what was found.
 #[derive(Arguments, Clone, Debug, Default)]
 pub struct Pictures {
-    /// Draws what was found on one page, for any browser: who heard whom, what became of whom, and the command that shows it again
+    /// Draws the result on one HTML page; a run is shown with its heard-of sets, its states, and the command that reproduces it
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
-    /// Writes the first picture of that page alone, for papers and slides
+    /// Writes only the first picture of that page, for papers and slides
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
 }
@@ -359,40 +359,40 @@ pub enum SolverChoice {
 #[derive(Arguments, Debug)]
 #[command(after_help = "Examples:\n  heardof mutants one_third_rule -n 1..9\n  heardof mutants last_voting --only Collect -n 1..3\n  \
     heardof mutants one_third_rule --with both\n\n\
-    Exit codes: 0 every survivor is proved or has a written reason; 1 one has none, or a reason has no survivor; \
-    2 usage or environment, or a mutant is both killed and proved: check or prover is wrong; 3 a mutant is undecided")]
+    Exit codes: 0 every survivor is proved or has a written reason; 1 a survivor has no reason, or a reason has no survivor; \
+    2 usage or environment, or a mutant is both killed and proved: the checker or the prover is wrong; 3 a mutant is undecided")]
 pub struct Mutants {
     /// The algorithms: names, which `heardof list` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
     pub algorithms: Vec<String>,
-    /// Every algorithm but the wrong variants
+    /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
     /// Numbers of processes, `4` or `1..5`, both ends included
-    /// [default: 1..9 where a phase is one round and there are no parameters, else 1..5 or one beyond the first n with room for a fault
-    /// that is not benign, up to the first n that notices]
+    /// [default: 1..9 if a phase is one round and there are no parameters; otherwise 1..5, or one beyond the first n that admits a value
+    /// fault or Byzantine fault, stopping at the first n that kills the mutant]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// Only mutants whose name contains this
     #[arg(long, value_name = "TEXT")]
     pub only: Option<String>,
-    /// How many phases to explore, where the text tells one phase from another
+    /// How many phases to explore if the algorithm depends on the phase number
     /// [default: 3 for n up to 3, then 2; n + 1 where a phase is one round]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub phases: Option<usize>,
-    /// Who judges: `check` for small n, `prove` for all n, or `both`. A mutant that is proved needs no reason
+    /// The tool that judges mutants: `check` for small n, `prove` for all n, or `both`. A proved mutant needs no written reason
     #[arg(long, value_enum, default_value = "check", value_name = "check|prove|both", hide_possible_values = true)]
     pub with: Judges,
-    /// The work for one condition of a mutant, as the time that an idle machine takes for it
+    /// Work limit for one condition of a mutant, as time on an idle machine
     #[arg(long, value_parser = parse::duration, default_value = "5s", value_name = "TIME")]
     pub timeout: Duration,
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
-    /// File with the reasons of survivors, lines `<mutant> = <reason>` [default: those that ship with the program]
+    /// File that explains why mutants survive, in lines `<mutant> = <reason>` [default: the reasons that ship with the program]
     #[arg(long, value_name = "FILE")]
     pub reasons: Option<PathBuf>,
-    /// Does it again whenever one of the files changes
+    /// Runs the command again whenever one of the files changes
     #[arg(long)]
     pub watch: bool,
     /// Prints one JSON object
@@ -413,7 +413,7 @@ pub enum Judges {
 
 /// `demo`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 all is well; 1 violated; 2 usage or environment")]
+#[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 success; 1 violated; 2 usage or environment")]
 pub struct Demo {}
 
 /// How many input values.

@@ -38,7 +38,7 @@ struct Loaded<'a> {
 impl<'a> Loaded<'a> {
     fn of(registry: &'a Registry, args: &args::Bench) -> Result<Loaded<'a>, Failure> {
         if is_standard_input(&args.algorithm) {
-            return Err(Failure::usage("-: expected a file, for each process reads it; standard input can be read once"));
+            return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
         }
         let Some(benched) = registry.benched().iter().find(|benched| benched.name == args.algorithm) else {
             let entry = registry.running(&args.algorithm)?;
@@ -98,9 +98,9 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithm": benched.name, "n": args.n, "cells": cells })));
         return Ok(verdict);
     }
-    let disk = if args.storage.is_some() { ", durable before it is sent" } else { "" };
-    println!("{}: {} processes over {}{disk}, an instance for every value, decided by all", benched.name, args.n, args.transport);
-    let mut cells = vec![["in flight", "instances a second", "CPU of all, each", "p50", "p99"].map(String::from).to_vec()];
+    let disk = if args.storage.is_some() { ", state synced to disk before sending" } else { "" };
+    println!("{}: {} processes over {}{disk}, one instance per value, decided by all processes", benched.name, args.n, args.transport);
+    let mut cells = vec![["in flight", "instances per second", "CPU per instance", "p50", "p99"].map(String::from).to_vec()];
     cells.extend(rows.iter().map(Row::cells));
     print!("{}", table(&cells));
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| println!("{problem}"));
@@ -120,7 +120,7 @@ fn curves(title: &str, rows: &[Row]) -> Plot {
         series: vec![
             series("p99", &|row| row.micros("p99_ns")),
             series("p50", &|row| row.micros("p50_ns")),
-            series("CPU of all", &Row::cpu),
+            series("total CPU", &Row::cpu),
         ],
     }
 }
@@ -152,7 +152,7 @@ fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row,
     let addresses = heardof_net::reserve_addresses(args.n).map_err(|e| Failure::usage(format!("no free port: {e}")))?;
     std::fs::write(&file, cluster_file(benched, args, &addresses)).map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
     crate::run::secure(args.transport, &file)?;
-    let own = std::env::current_exe().map_err(|e| Failure::usage(format!("own program: {e}")))?;
+    let own = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
     let spawn = |id: usize| -> Result<Child, Failure> {
         let mut command = Command::new(&own);
         command.args(["bench", benched.argument, "--process", &id.to_string(), "--in-flight", &in_flight.to_string()]);
@@ -161,7 +161,7 @@ fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row,
             command.arg("--storage").arg(storage.join(format!("{in_flight}-in-flight-{}", std::process::id())));
         }
         command.stdin(Stdio::null()).stdout(Stdio::piped());
-        command.spawn().map_err(|e| Failure::usage(format!("p{id} does not start: {e}")))
+        command.spawn().map_err(|e| Failure::usage(format!("cannot start p{id}: {e}")))
     };
     let children = (0..args.n).map(spawn).collect::<Result<Vec<Child>, Failure>>()?;
     let (mut processes, mut problems) = (vec![], vec![]);
@@ -175,7 +175,7 @@ fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row,
     let differ = |field: &str| processes.windows(2).any(|w| w[0][field] != w[1][field]);
     if differ("decided") || differ("digest") {
         let decided: Vec<String> = processes.iter().map(|p| p["decided"].to_string()).collect();
-        problems.push(format!("{in_flight} in flight: the processes have not decided the same: {} instances", decided.join(", ")));
+        problems.push(format!("{in_flight} in flight: the decisions of the processes differ: {} instances", decided.join(", ")));
     }
     // Only a courtesy: a folder that stays is no failure of the run.
     let _ = std::fs::remove_dir_all(&folder);

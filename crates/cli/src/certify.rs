@@ -97,7 +97,7 @@ fn rejected(files: &BTreeMap<String, String>, demanded: &Demanded, program: &Pat
     let check = |solver: &mut SolverProgram, (name, text): (&String, &String)| {
         let result = match demanded.texts.get(name) {
             Some(condition) => check_condition(text, condition, solver).map_err(|why| why.to_string()),
-            None => Err("no algorithm here has a condition to which a file of this name belongs".into()),
+            None => Err("the file name matches no condition of a known algorithm".into()),
         };
         Ok::<_, Infallible>(result.err().map(|why| format!("{name}: {why}")))
     };

@@ -181,7 +181,7 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
     let options = options(entry, args)?;
     let bar = spinner(args.json);
     let news = |p: heardof_check::Progress| {
-        bar.set_message(format!("{}: n = {}, {} of {} first configurations", entry.name, p.n, p.done, p.total))
+        bar.set_message(format!("{}: n = {}, {} of {} initial configurations", entry.name, p.n, p.done, p.total))
     };
     let print = |v: &Violation| print_violation(entry, v, &command(entry.argument(), args, v.run.n));
     let show = |v: &Violation| {
@@ -394,7 +394,7 @@ pub fn run_text(a: &Algorithm, run: &Counterexample) -> String {
     let mut states = run.before.clone();
     let mut rows = vec![vec!["process".to_string(), if run.inputs.is_empty() { "before".into() } else { "at the start".into() }]];
     let byzantine = |p: Pid| run.byzantine.contains(&p);
-    let at_start = |(p, s): (Pid, &Datum)| vec![p.to_string(), if byzantine(p) { "follows no text".into() } else { state_text(s, None) }];
+    let at_start = |(p, s): (Pid, &Datum)| vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }];
     rows.extend(Pid::all(run.n).zip(&states).map(at_start));
     if run.inputs.is_empty() && run.initially != run.before {
         rows[0].push("initially".into());
@@ -429,7 +429,7 @@ pub fn run_text(a: &Algorithm, run: &Counterexample) -> String {
 fn heard_text(q: Pid, instead: Option<&Datum>, byzantine: bool) -> String {
     match instead {
         None => q.to_string(),
-        Some(m) if byzantine => format!("{q} (says {m})"),
+        Some(m) if byzantine => format!("{q} (sends {m})"),
         Some(m) => format!("{q} (altered to {m})"),
     }
 }

@@ -49,7 +49,7 @@ struct Ran {
 pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
     let start = now();
     if is_standard_input(&args.algorithm) {
-        return Err(Failure::usage("-: expected a file, for each process reads it; standard input can be read once"));
+        return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
     }
     let entry = registry.running(&args.algorithm)?;
     if args.n > 64 {
@@ -107,7 +107,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
     } else if args.repeat > 1 {
         let bad = runs.iter().filter(|r| r["problems"].as_array().is_some_and(|p| !p.is_empty())).count();
-        println!("{} runs, {bad} with problems, {below} rounds left below what `ready` asks", args.repeat);
+        println!("{} runs, {bad} with problems, {below} rounds ended while `ready` blocked", args.repeat);
         if args.restarts.is_some() {
             println!("{}", crashes(kills, recovered));
         }
@@ -118,14 +118,14 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
 /// What the kills were good for.
 fn crashes(kills: Kills, recovered: usize) -> String {
     let Kills { all, undecided } = kills;
-    format!("kills that hit an undecided process: {undecided} of {all}; processes that came back into a round: {recovered}")
+    format!("kills that hit an undecided process: {undecided} of {all}; processes that recovered into a round: {recovered}")
 }
 
 fn inputs(entry: &Entry, args: &args::Cluster) -> Result<Vec<Datum>, Failure> {
     let sort = &entry.machine.algorithm().input;
     if !args.inputs.is_empty() && args.inputs.len() != args.n {
         return Err(Failure::usage(format!(
-            "--inputs {}: expected {} values, one a process, found {}",
+            "--inputs {}: expected {} values, one per process, found {}",
             args.inputs.join(","),
             args.n,
             args.inputs.len()
@@ -133,7 +133,7 @@ fn inputs(entry: &Entry, args: &args::Cluster) -> Result<Vec<Datum>, Failure> {
     }
     let one = |k: usize| match args.inputs.get(k) {
         Some(text) => Datum::parse(text, sort).map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
-        None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs are needed: values of {sort}"))),
+        None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
     };
     (0..args.n).map(one).collect()
 }
@@ -241,7 +241,7 @@ impl Plan<'_> {
             problems.push(format!("not all processes had ended after {:?}", self.args.timeout));
         }
         for (id, p) in processes.iter().enumerate().filter(|(_, p)| !p.killed) {
-            problems.extend(p.contradiction().map(|(before, now)| format!("p{id} had said {before}, and says {now} after a crash")));
+            problems.extend(p.contradiction().map(|(before, now)| format!("p{id} output {before} before a crash and {now} after it")));
             problems.extend(p.complaint().map(|what| format!("p{id} {what}")));
         }
         let a = self.entry.machine.algorithm();
@@ -253,7 +253,7 @@ impl Plan<'_> {
         if a.problems.contains(&"Consensus".to_string()) {
             let proposed = |value: &str| self.inputs.iter().any(|i| value == i.to_string() || value == format!("Some({i})"));
             if let Some((_, value)) = decided.iter().find(|(_, value)| !proposed(value)) {
-                problems.push(format!("{value} was decided and not proposed"));
+                problems.push(format!("{value} was decided but never proposed"));
             }
         }
         if replay.mismatch_count > 0 {
@@ -267,7 +267,7 @@ impl Plan<'_> {
         }
         let below: u64 = processes.iter().filter_map(|p| p.end.as_ref()?["counters"]["left_below_ready"].as_u64()).sum();
         if below > 0 {
-            problems.push(format!("{below} rounds were left while `ready` said `Block`"));
+            problems.push(format!("{below} rounds ended while `ready` returned `Block`"));
         }
         problems
     }
@@ -287,7 +287,7 @@ impl Plan<'_> {
     fn story(&self, ran: &Ran) -> Result<Story, Failure> {
         let holds = ran.problems.is_empty();
         let replayed = format!(
-            "{} rounds of processes were replayed in lock-step, and the run is an execution of the model.",
+            "{} process-rounds were replayed in lock-step, and the recorded run is an execution of the model.",
             ran.replay.process_rounds
         );
         let verdict = if holds { "All survivors decided".into() } else { ran.problems[0].clone() };
@@ -326,7 +326,7 @@ impl Plan<'_> {
             let fate = match (p.killed, p.told, p.decided_in) {
                 (true, ..) => "killed".to_string(),
                 _ if p.code == Some(2) => "exit code 2".into(),
-                (_, true, _) => "told by another".into(),
+                (_, true, _) => "learned from a peer".into(),
                 (_, _, Some(round)) => format!("decided in round {round}"),
                 _ if !p.outputs.is_empty() => "remembered".into(),
                 _ => "–".into(),

@@ -44,7 +44,7 @@ pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
             }
         }
         let Some((start, good)) = good else {
-            page.verdict(&entry.name, "Not drawn: nothing is known that so few processes could begin with", false, "");
+            page.verdict(&entry.name, "Not drawn: no admissible parameters and inputs found for a small system", false, "");
             continue;
         };
         let bad = (entry.machine.algorithm().rounds.len() + 1).max(3);
@@ -72,9 +72,9 @@ fn decided(run: &Run) -> usize {
 fn ending(entry: &Entry, run: &Run) -> String {
     let (rounds, all) = (run.rounds.len(), run.processes.iter().filter(|process| !process.byzantine).count());
     match decided(run) {
-        _ if !terminates(entry.machine.algorithm()) => format!("It goes on for ever; {rounds} rounds of it"),
-        decided if decided == all => format!("Everybody has decided after {rounds} round{}", if rounds == 1 { "" } else { "s" }),
-        decided => format!("{decided} of {all} have decided after {rounds} rounds"),
+        _ if !terminates(entry.machine.algorithm()) => format!("The algorithm runs forever; {rounds} rounds are shown"),
+        decided if decided == all => format!("All processes decided after {rounds} round{}", if rounds == 1 { "" } else { "s" }),
+        decided => format!("{decided} of {all} processes decided after {rounds} rounds"),
     }
 }
 
@@ -85,8 +85,8 @@ fn remarks(entry: &Entry, start: &Start, bad: usize) -> Vec<String> {
     }
     if bad > 0 {
         let who = match entry.machine.faults(&start.parameters) {
-            Ok(Faults::Byzantine { at_most: 1.. }) => ", and one process says anything",
-            Ok(Faults::Value { at_most: 1.. }) => ", and others arrive changed",
+            Ok(Faults::Byzantine { at_most: 1.. }) => ", and one process sends arbitrary messages",
+            Ok(Faults::Value { at_most: 1.. }) => ", and others are altered",
             _ => "",
         };
         let assumed: Vec<String> =

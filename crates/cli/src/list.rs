@@ -125,7 +125,7 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
     print!("{}", table(&rows));
     print!("\n{}", table(&transferred(&shown)));
     println!(
-        "\nWhat transfers holds of the running system whenever it holds in lock-step and the predicates of every round hold; `explain` says why."
+        "\nA property that transfers holds in the running system if it holds in lock-step and the predicates of every round hold; see `explain`."
     );
     println!("Checked for small n by `check`, proved for all n by `prove`.");
     for (name, why) in shown.iter().filter_map(|e| Some((&e.name, registry.gap(&e.name)?))) {
@@ -143,7 +143,7 @@ fn claim_json(claim: &Claim) -> serde_json::Value {
 
 /// What transfers to the asynchronous system, and what is so in lock-step only: properties before invariants.
 fn transferred(shown: &[&Entry]) -> Vec<Vec<String>> {
-    let head = ["algorithm", "transfers: each process by itself", "transfers: outputs that stay", "in lock-step only"];
+    let head = ["algorithm", "transfers: local to a process", "transfers: stable outputs", "in lock-step only"];
     let mut rows = vec![head.map(String::from).to_vec()];
     for e in shown {
         let claims = claims(e.machine.algorithm());

@@ -59,7 +59,7 @@ pub fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Fai
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": shown })));
     }
     if contradictions > 0 {
-        return Err(Failure::usage(format!("{contradictions} mutants are killed and proved: check or prover is wrong; please report it")));
+        return Err(Failure::usage(format!("{contradictions} mutants are killed and proved: the checker or prover has a bug; report it")));
     }
     Ok(verdict)
 }
@@ -114,7 +114,7 @@ fn prove(entry: &Entry, original: &Algorithm, mutants: &[Mutant], settings: &Set
     let bar = spinner(quiet);
     bar.set_message(format!("{}: proving the original", entry.name));
     let (prover, proved, conditions) = Prover::new(original, settings)?;
-    let done = |k: usize| bar.set_message(format!("{}: {k} of {} mutants put to the prover", entry.name, mutants.len()));
+    let done = |k: usize| bar.set_message(format!("{}: {k} of {} mutants tried by the prover", entry.name, mutants.len()));
     let found = prover.judge(mutants, &done);
     bar.finish_and_clear();
     Ok(ByProver { mutants: found?, original: (proved, conditions), seconds: start.elapsed().as_secs_f64() })

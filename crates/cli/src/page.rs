@@ -55,7 +55,7 @@ impl Page {
         self.add(&format!("<h2 class={}>{}</h2>\n", if holds { "good" } else { "bad" }, prose(&verdict)));
         remarks.iter().for_each(|remark| self.add(&format!("<p>{}</p>\n", prose(remark))));
         if !run.processes.is_empty() {
-            let title = format!("{of}: {verdict}. {} processes, {rounds} rounds; the table below says the same", run.processes.len());
+            let title = format!("{of}: {verdict}. {} processes, {rounds} rounds; the table below has the same data", run.processes.len());
             self.add("<figure>\n");
             diagram::draw(&run).iter().for_each(|row| self.add(&row.inline(&title)));
             self.add(&format!("<figcaption>{}</figcaption>\n</figure>\n", legend(&run)));
@@ -144,7 +144,7 @@ fn legend(run: &Run) -> String {
             format!("{}<path class=cross d=\"M14 3L22 11M14 11L22 3\"/>", line("x")),
             "sent, not heard",
         ),
-        (steps().any(|s| s.heard.iter().any(|m| m.forged)), head("f"), "heard, but not what the text sends"),
+        (steps().any(|s| s.heard.iter().any(|m| m.forged)), head("f"), "heard, but altered or forged"),
         (run.rounds.iter().any(|r| r.coordinator.is_some()), "<path class=lead d=\"M18 1l6 6l-6 6l-6 -6z\"/>".into(), "coordinator"),
     ];
     signs.iter().filter(|(there, ..)| *there).for_each(|(_, markup, says)| out += &sign(markup, says));

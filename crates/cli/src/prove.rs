@@ -183,7 +183,7 @@ fn opinions(entry: &Entry, args: &args::Prove, problem: &Problem, proofs: &[Proo
     let bar = spinner(args.json);
     let total = proofs.len();
     let found = second::opinions(problem, proofs, settings, &|k| {
-        bar.set_message(format!("{}: {} looks at {k} of {total} proofs", entry.name, second::NAME));
+        bar.set_message(format!("{}: {} checks {k} of {total} proofs", entry.name, second::NAME));
     });
     bar.finish_and_clear();
     found

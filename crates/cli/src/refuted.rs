@@ -107,7 +107,7 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool) -> Runs {
             }
         };
         if report.figures.is_empty() {
-            runs.obstacle = Some(format!("n = {n} takes long"));
+            runs.obstacle = Some(format!("n = {n} takes too long"));
             break;
         }
         runs.upto = n;
@@ -162,16 +162,16 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
     let command = |n: usize| format!("`{} check {} -n {n}` shows the run", program(), entry.argument());
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
     if condition.kind == ConditionKind::Initial {
-        return format!("`{about}` does not hold at the start: weaken it so that first states satisfy it, or change `init`");
+        return format!("`{about}` does not hold at the start: weaken it so that initial states satisfy it, or change `init`");
     }
     let itself = found(&|kind, name| kind == "property" && name == about);
     if let Some((name, n)) = itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck")) {
         let what = if name == "stuck" { "gets stuck".into() } else { format!("breaks the property `{name}`") };
-        return format!("the algorithm is wrong, or what is asked of it: no invariant helps where a run {what}; {}", command(n));
+        return format!("the algorithm or its specification is wrong: no invariant helps when a run {what}; {}", command(n));
     }
     if let Some((_, n)) = found(&|kind, name| kind == "invariant" && name == about) {
         return format!(
-            "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or mend the algorithm; {}",
+            "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or repair the algorithm; {}",
             command(n)
         );
     }
@@ -188,16 +188,16 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
         ConditionKind::Property => {
             format!("the invariants do not imply `{about}`: strengthen them so that they exclude the state above. {stronger}")
         }
-        ConditionKind::Enforced => format!("`ready` lets go on too early for `{about}`: let it block longer, or assume less"),
+        ConditionKind::Enforced => format!("`ready` ends the round too early for `{about}`: make it block longer, or assume less"),
         ConditionKind::Helper => format!("`{about}` breaks its contract: change its body or the contract"),
         ConditionKind::Defined => format!(
             "strengthen the invariants so that they exclude the state above, or guard the operation so that it is always defined. {stronger}"
         ),
         ConditionKind::Liveness => {
-            format!("the stage before, the invariants and the predicate do not suffice for `{about}`: strengthen one. {stronger}")
+            format!("the previous stage, the invariants and the predicate do not suffice for `{about}`: strengthen one. {stronger}")
         }
         ConditionKind::Inductive | ConditionKind::Initial => format!(
-            "a state that satisfies the invariants and that no run is known to reach: strengthen the invariants so that they exclude it. {stronger}"
+            "this state satisfies the invariants, but no run is known to reach it: strengthen the invariants so that they exclude it. {stronger}"
         ),
     }
 }
@@ -207,11 +207,11 @@ fn stronger(explanation: &Explanation) -> String {
     let quoted = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
     match (&explanation.invariants[..], &explanation.unmentioned[..], &explanation.unrelated[..]) {
         ([], ..) => "No invariant is assumed here: state one that all runs satisfy; `--infer` looks for some".into(),
-        (_, [], [(a, b), ..]) => format!("No invariant assumed here relates `{a}` and `{b}`: say which values of them go together"),
+        (_, [], [(a, b), ..]) => format!("No invariant assumed here relates `{a}` and `{b}`: state which values occur together"),
         (invariants, [], []) => {
-            format!("The invariants assumed ({}) admit it: which of its values never occur together?", quoted(invariants))
+            format!("The invariants assumed ({}) admit this state: which of its values never occur together?", quoted(invariants))
         }
-        (_, fields, _) => format!("No invariant assumed here mentions {}, on which it depends: say what is true of it", quoted(fields)),
+        (_, fields, _) => format!("No invariant assumed here mentions {}, on which the goal depends: add one that does", quoted(fields)),
     }
 }
 
@@ -226,14 +226,14 @@ impl Refuted {
         match &self.explanation.broken {
             Ok(broken) => {
                 let doc = if self.doc.is_empty() { String::new() } else { format!(", “{}”", self.doc) };
-                lines.push(format!("  broken: of `{}`{doc}", self.about));
+                lines.push(format!("  broken: part of `{}`{doc}", self.about));
                 lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
             }
-            Err(why) => lines.push(format!("  broken: `{}`; the part is not known: {why}", self.about)),
+            Err(why) => lines.push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
         }
         lines.push(match &self.replay {
             Replay::Same => "  replayed: the program takes the same step".into(),
-            Replay::Different(why) => format!("  replayed: THE PROGRAM TAKES ANOTHER STEP, which is an error of the prover: {why}"),
+            Replay::Different(why) => format!("  replayed: THE PROGRAM TAKES ANOTHER STEP, which is a bug in the prover: {why}"),
             Replay::Not(why) => format!("  not replayed: {why}"),
         });
         lines.extend(self.runs.iter().map(|runs| format!("  checked: {}", runs.text())));
@@ -302,7 +302,7 @@ mod tests {
     #[test]
     fn a_size_that_takes_long_is_given_up() {
         let runs = runs(&outlasts(), 1, false);
-        assert_eq!((runs.upto, runs.obstacle.as_deref()), (2, Some("n = 3 takes long")));
+        assert_eq!((runs.upto, runs.obstacle.as_deref()), (2, Some("n = 3 takes too long")));
         assert_eq!(runs.find(|_, name| name == "stays"), Some(("stays", 1)));
     }
 }

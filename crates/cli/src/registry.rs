@@ -128,7 +128,7 @@ impl fmt::Debug for Registry {
     }
 }
 
-const WRONG: &str = "this is a wrong variant, kept as test data for `check` and `prove`: it is not run, nor simulated";
+const WRONG: &str = "this is a wrong variant, kept as test data for `check` and `prove`: it cannot be run or simulated";
 
 impl Registry {
     /// No algorithm.

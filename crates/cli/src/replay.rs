@@ -17,7 +17,7 @@ pub fn read(files: &[PathBuf]) -> Result<Vec<Trace>, Failure> {
         let name = file.display().to_string();
         let bytes = std::fs::read(file).map_err(|e| Failure::usage(format!("{name}: {e}; nothing was replayed")))?;
         let text = String::from_utf8(bytes)
-            .map_err(|_| Failure::usage(format!("{name}: expected a trace, found no text; nothing was replayed")))?;
+            .map_err(|_| Failure::usage(format!("{name}: expected a trace, found invalid UTF-8; nothing was replayed")))?;
         Trace::parse(&name, &text).map_err(|e| Failure::usage(e.to_string()))
     };
     files.iter().map(one).collect()
@@ -86,7 +86,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
         return Ok(verdict);
     }
-    let mut rows = vec![["process", "rounds", "outputs", "told by others", "end"].map(String::from).to_vec()];
+    let mut rows = vec![["process", "rounds", "outputs", "learned from peers", "end"].map(String::from).to_vec()];
     for o in &replay.outcomes {
         let outputs = o
             .outputs
@@ -106,7 +106,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     }
     print!("{}", table(&rows));
     for m in &replay.mismatches {
-        println!("MISMATCH {} round {}: {:?}: the model says {}, the run {}", m.process, m.round, m.what, m.expected, m.found);
+        println!("MISMATCH {} round {}: {:?}: the model has {}, the run has {}", m.process, m.round, m.what, m.expected, m.found);
     }
     for p in &replay.predicates {
         println!("predicate {}: checked in {} rounds, violated in {:?}", p.name, p.checked, p.violated);

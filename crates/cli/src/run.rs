@@ -27,7 +27,7 @@ pub fn assumed(entry: &Entry) -> Vec<String> {
 /// what is assumed of every round did not hold there.
 pub fn stays_away(entry: &Entry) -> Option<String> {
     let assumed = assumed(entry).into_iter().next()?;
-    Some(format!("{} assumes `{assumed}` of every round, and who comes back has missed some: who crashes must stay away", entry.name))
+    Some(format!("{} assumes `{assumed}` of every round, so a crashed process must not restart: it has missed rounds", entry.name))
 }
 
 pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
@@ -56,7 +56,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         Some(input) => input.clone(),
         None => {
             let input = default_input(&a.input, args.id, cluster.n());
-            input.ok_or_else(|| Failure::usage(format!("--input is needed: a {}", a.input)))?.to_string()
+            input.ok_or_else(|| Failure::usage(format!("--input is required: a {}", a.input)))?.to_string()
         }
     };
     let mut options = Options::new(entry.fingerprint);
@@ -148,18 +148,18 @@ fn say(news: &Event<'_>, as_json: bool) {
         return println!("{event}");
     }
     match news {
-        Event::Output(Output::Record(Record::Recovered(round))) => eprintln!("back in round {round}"),
+        Event::Output(Output::Record(Record::Recovered(round))) => eprintln!("recovered in round {round}"),
         Event::Output(Output::Changed { round, field, value }) => println!("{field} = {value} in round {round}"),
-        Event::Output(Output::Forwarded { from, outputs, .. }) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, told by {from}")),
+        Event::Output(Output::Forwarded { from, outputs, .. }) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, sent by {from}")),
         Event::Output(Output::Alarm(alarm)) => eprintln!("alarm: {alarm}"),
         Event::Output(_) => {}
         Event::Remembered(outputs) => outputs.iter().for_each(|(f, v)| println!("{f} = {v}, as before the crash")),
         Event::Refused(refused) => eprintln!("{refused}"),
         Event::Broken { predicate, round } => {
-            eprintln!("alarm: round {round} did not satisfy `{predicate}`, which is assumed of the network: nothing is promised any more")
+            eprintln!("alarm: round {round} did not satisfy `{predicate}`, which is assumed of the network: the guarantees are void")
         }
-        Event::DiskFull => eprintln!("the disk is full: waiting for room, and saying nothing until then"),
-        Event::DiskHasRoom => eprintln!("the disk has room again"),
+        Event::DiskFull => eprintln!("the disk is full: this process sends nothing until space is available"),
+        Event::DiskHasRoom => eprintln!("the disk has free space again"),
     }
 }
 
@@ -176,6 +176,6 @@ pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
     heardof_net::make_certificates(&cluster)?;
     let folder = cluster.certificates.display();
-    println!("{folder}: ca.pem for everybody, and a certificate and a key for each process, such as p0.pem and p0.key");
+    println!("{folder}: ca.pem for all processes, and a certificate and a key for each process, such as p0.pem and p0.key");
     Ok(Verdict::Holds)
 }

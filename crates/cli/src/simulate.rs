@@ -50,7 +50,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
             _ => (entry.typed.simulate(&campaign)?, vec![]),
         };
         let seconds = begun.elapsed().as_secs_f64();
-        bar.set_message(format!("{}: making the failure small", entry.name));
+        bar.set_message(format!("{}: shrinking the failing run", entry.name));
         let smallest = match tally.first.first_key_value() {
             Some((_, (plan, failures))) => Some(entry.typed.shrink(plan, failures[0].what, &campaign)?),
             None => None,
@@ -78,7 +78,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     } else if entries.len() > 1 {
         let said = if verdict == Verdict::Holds { "no run fails" } else { "RUNS FAIL" };
         let (each, total) = (grouped((total / runs.max(1)).into()), grouped(total.into()));
-        println!("{} algorithms, {total} process-rounds replayed, {each} a run: {said} ({seconds:.2} s)", entries.len());
+        println!("{} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)", entries.len());
     }
     Ok(verdict)
 }
@@ -168,9 +168,9 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             .collect();
         println!("fired: {}", if fired.is_empty() { "nothing".into() } else { fired.join(", ") });
         println!("{} events, {} process-rounds replayed, log {:016x}", judged.outcome.events, rounds, judged.outcome.log);
-        judged.outside.iter().for_each(|name| println!("outside of the assumed `{name}`: only the replay counts"));
+        judged.outside.iter().for_each(|name| println!("the run violates the assumed `{name}`: only the replay is checked"));
         if let Some(why) = &judged.excused {
-            println!("{} have not decided, and need not: {why}", judged.outcome.undecided.len());
+            println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
         judged.failures.iter().for_each(|failure| println!("{}: {}", failure.what.name().to_uppercase(), failure.says));
         println!("{} ({seconds:.2} s)", if judged.failures.is_empty() { "an execution of the model" } else { "FAILS" });
@@ -200,20 +200,20 @@ fn print(entry: &Entry, tally: &Tally, swarm: &Swarm, seconds: f64, threads: usi
     let (together, pairs) = tally.pairs_of_kinds(&swarm.allowed);
     let a_core = tally.process_rounds as f64 / seconds.max(0.001) / threads as f64;
     println!(
-        "{} runs of {} instances, in {} everybody proposes and much is lost; {together} of {pairs} pairs of faults together",
+        "{} runs of {} instances, {} with heavy loss and all processes proposing; {together} of {pairs} pairs of faults occurred together",
         grouped(tally.runs.into()),
         swarm.slots,
         grouped(tally.hostile.into())
     );
     println!("{} process-rounds replayed, {} per second and core", grouped(tally.process_rounds.into()), grouped(a_core as u128));
     println!(
-        "{} decisions to make by those who survive, {} not made that need not be; {} runs outside of what is assumed",
+        "{} decisions expected of survivors, {} missing but excused; {} runs violated an assumed predicate",
         grouped(tally.pairs.into()),
         grouped(tally.excused.into()),
         grouped(tally.outside.into())
     );
     println!(
-        "in {} runs the first instance had as many good phases as the proof asks for, and everybody had decided by then",
+        "in {} runs the first instance had as many good phases as the proof requires, and all processes had decided by then",
         grouped(tally.bounded.into())
     );
     let failed: Vec<String> = tally.failed.iter().map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into()))).collect();
@@ -226,7 +226,7 @@ fn print_failures(reproduce: &str, tally: &Tally, smallest: &Judged) {
     let Some((seed, (plan, failures))) = tally.first.first_key_value() else { return };
     println!("seed {seed}: {plan}");
     failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
-    println!("still, with {}", smallest.plan);
+    println!("still fails with {}", smallest.plan);
     smallest.failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
     println!("reproduce: {reproduce}\n");
 }

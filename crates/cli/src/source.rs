@@ -92,7 +92,7 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
     let algorithms = std::mem::take(&mut reading.algorithms);
     let names: Vec<String> = algorithms.iter().map(|r| r.algorithm.name.clone()).collect();
     if let Some(name) = name.filter(|name| !names.iter().any(|n| n == name)) {
-        return Err(fail(format!("there is no algorithm `{name}` in it; there is {}", names.join(", ")), reading));
+        return Err(fail(format!("there is no algorithm `{name}` in it; it defines {}", names.join(", ")), reading));
     }
     for Read { algorithm, file: k, at } in algorithms.into_iter().filter(|r| name.is_none_or(|name| r.algorithm.name == name)) {
         let argument = if names.len() > 1 { format!("{file}:{}", algorithm.name) } else { file.to_string() };

@@ -57,7 +57,7 @@ impl Text {
 }
 
 fn program(algorithm: &Algorithm) -> &'static Program {
-    Program::new(algorithm).expect("the reader refuses a text whose sorts do not fit").permanent()
+    Program::new(algorithm).expect("the reader rejects an algorithm with sort errors").permanent()
 }
 
 type Make = Box<dyn FnOnce() -> &'static Program + Send + Sync>;

@@ -78,7 +78,7 @@ impl<P: Described> Of<P> {
 pub struct Of<P>(PhantomData<fn() -> P>);
 
 /// A wrong variant.
-#[deprecated = "wrong variants run as others do: write `Of`"]
+#[deprecated = "wrong variants run like any other algorithm: use `Of`"]
 pub type Wrong<P> = Of<P>;
 
 impl<P> Default for Of<P> {

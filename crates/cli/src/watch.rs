@@ -37,7 +37,7 @@ fn contents(files: &[String], problems: &str) -> BTreeMap<PathBuf, Vec<u8>> {
 /// Runs this command line without `--watch`, and again after every change, until it is interrupted.
 pub fn watch(files: &[String], problems: &str) -> ExitCode {
     if files.is_empty() || files.iter().any(|file| file == "-") {
-        eprintln!("error: --watch: expected files, such as `paxos.rs`; what is compiled does not change");
+        eprintln!("error: --watch: expected files, such as `paxos.rs`; a built-in algorithm cannot change");
         return ExitCode::from(2);
     }
     // Nothing is ever sent: waiting for it is waiting for the next look.

@@ -50,9 +50,9 @@ pub(super) fn assemble(a: &Algorithm, facts: &Facts, sizes: &[Size], outcomes: V
     }
     report.violations = smallest_of_each(report.violations);
     report.notes.push(match &facts.asymmetric {
-        Some(why) => format!("no renaming of processes: {why}"),
-        None if facts.uses_coordinator => "processes are renamed, but for the coordinators of the phases to come".into(),
-        None => "processes are renamed".into(),
+        Some(why) => format!("no symmetry reduction: {why}"),
+        None if facts.uses_coordinator => "symmetry reduction over all processes except the coordinators of the remaining phases".into(),
+        None => "symmetry reduction over all processes".into(),
     });
     report.notes.extend(sizes.iter().rev().find_map(|size| drawn_from(a, &size.fault)));
     if report.figures.iter().any(|f| f.blocked > 0) {
@@ -80,17 +80,17 @@ fn never_admitted(a: &Algorithm, outcomes: &[&Outcome]) -> Option<(String, Strin
     let names = |kind: SpecKind| a.specs.iter().filter(|s| s.kind == kind).map(|s| s.name.clone()).collect::<Vec<_>>().join(", ");
     if outcomes.is_empty() {
         let names = Some(names(SpecKind::Initial)).filter(|names| !names.is_empty())?;
-        return Some((names.clone(), format!("no inputs satisfy `{names}`, so that nothing is said of any run")));
+        return Some((names.clone(), format!("no inputs satisfy `{names}`, so no run was checked")));
     }
     let (due, admitted) = outcomes.iter().fold((0, 0), |(due, admitted), o| (due | o.due, admitted | o.admitted));
     let round = a.rounds.get((due & !admitted).trailing_zeros() as usize)?;
     let names = names(SpecKind::Safety);
-    Some((names.clone(), format!("no heard-of sets satisfy `{names}` in {}, so that nothing is said of what comes after it", round.name)))
+    Some((names.clone(), format!("no heard-of sets satisfy `{names}` in {}, so no state after that round was checked", round.name)))
 }
 
 fn vacuous_violation(a: &Algorithm, size: &Size) -> Violation {
     let names: Vec<String> = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Liveness { .. })).map(|s| s.name.clone()).collect();
-    let explanation = format!("no reachable state admits a good phase ({}) with n = {}: liveness says nothing", names.join(", "), size.n);
+    let explanation = format!("no reachable state admits a good phase ({}) with n = {}: liveness is vacuous", names.join(", "), size.n);
     Violation { property: names.join(", "), kind: "vacuous", explanation, run: no_run(size) }
 }
 

@@ -124,14 +124,14 @@ pub(super) fn show_failure(
     let (property, explanation) = match &failure.what {
         Failed::Step(spec) => (name(*spec), format!("a good phase does not lead to `{}` (stage {})", name(*spec), stage.unwrap_or(0))),
         Failed::Stable(spec) => (name(*spec), format!("`{}` was reached and is lost in a phase that need not be good", name(*spec))),
-        Failed::Termination(spec) => (name(*spec), format!("the last stage of the ladder does not imply `{}`", name(*spec))),
+        Failed::Termination(spec) => (name(*spec), format!("the last stage of progress does not imply `{}`", name(*spec))),
         Failed::Never(spec) => {
             let many = if stepper.set.facts.uses_round { format!("{MANY} good phases") } else { "any number of good phases".into() };
             (name(*spec), format!("after {many}, `{}` need not hold", name(*spec)))
         }
         Failed::Left(spec) => {
             let name = name(*spec);
-            (name.clone(), format!("`{name}` does not hold, and too many have halted for another good phase"))
+            (name.clone(), format!("`{name}` does not hold, and too many processes have halted for another good phase"))
         }
     };
     Ok(Violation { property, kind: "liveness", explanation, run })

@@ -10,7 +10,7 @@ pub fn values(text: &str) -> Result<Values, String> {
     match text.parse() {
         _ if text == "n" => Ok(Values::N),
         Ok(count) if count > 0 => Ok(Values::Fixed(count)),
-        _ => Err("expected a number of at least 1, or `n` for as many as processes".into()),
+        _ => Err("expected a number of at least 1, or `n` for the number of processes".into()),
     }
 }
 

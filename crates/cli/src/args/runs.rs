@@ -10,7 +10,7 @@ use std::time::Duration;
 #[derive(Arguments, Debug)]
 #[command(after_help = "Examples:\n  heardof run one_third_rule --cluster cluster.toml --id 0 --input 7 --trace p0.trace\n  \
     heardof run paxos.rs --cluster cluster.toml --id 0\n\n\
-    Exit codes: 0 decided or halted; 1 stopped by an alarm; 2 usage or environment: wrong file, port in use, nobody there, \
+    Exit codes: 0 decided or halted; 1 stopped by an alarm; 2 usage or environment: wrong file, port in use, no peer answers, \
     a log that cannot be trusted; \
     3 ended undecided")]
 pub struct Run {
@@ -23,29 +23,29 @@ pub struct Run {
     /// The process to run: its id in the cluster file
     #[arg(long, value_parser = parse::process)]
     pub id: usize,
-    /// What this process starts with [default: a value made from its id]
+    /// The input of this process [default: a value derived from its id]
     #[arg(long, value_name = "VALUE")]
     pub input: Option<String>,
     /// Records the run here, for `replay`
     #[arg(long, value_name = "FILE")]
     pub trace: Option<PathBuf>,
-    /// Keeps here what the process must not forget when it crashes: started again with the same folder, it goes on where it was,
-    /// whatever its input is then. The cluster file has to say so: recovery = "disk"
+    /// Stores the state of the process in this folder. After a restart with the same folder, the process resumes from that state and
+    /// ignores its input. Requires recovery = "disk" in the cluster file
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<PathBuf>,
     /// How long to wait for the first message of another process before giving up
     #[arg(long, value_parser = parse::duration, default_value = "10s", value_name = "TIME")]
     pub wait: Duration,
-    /// How long to answer others after the decision
+    /// How long to answer other processes after deciding
     #[arg(long, value_parser = parse::duration, default_value = "2s", value_name = "TIME")]
     pub linger: Duration,
-    /// Seed of coins and injected loss [default: drawn]
+    /// Seed of coins and injected loss [default: random]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Ends after so long without a decision, with exit code 3, and says which predicates the last rounds did not satisfy
+    /// Exits with code 3 after this time without a decision, and reports which predicates the last rounds did not satisfy
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
-    /// Prints one JSON object a line
+    /// Prints one JSON object per line
     #[arg(long)]
     pub json: bool,
 }
@@ -57,7 +57,7 @@ pub struct Run {
     heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms --inputs 7,8,9\n  \
     heardof cluster last_voting -n 5 --loss 0.2 --restarts 5\n  \
     heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster last_voting -n 3 --html run.html\n\n\
-    Exit codes: 0 every survivor decided, decisions agree, and the recorded run replays; 1 something of this is not so, and it is shown; \
+    Exit codes: 0 every survivor decided, decisions agree, and the recorded run replays; 1 one of these fails, and the problem is shown; \
     2 usage or environment")]
 pub struct Cluster {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
@@ -66,10 +66,10 @@ pub struct Cluster {
     /// How many processes, 1 to 64
     #[arg(short, value_parser = parse::count, default_value = "4", value_name = "NUMBER")]
     pub n: usize,
-    /// Their inputs, one a process [default: values that differ where the type has enough]
+    /// The inputs, one per process [default: distinct values, if the type has enough]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub inputs: Vec<String>,
-    /// How messages travel: `udp` (one datagram a message), `tcp`, or `tls` (with certificates made for this run)
+    /// The transport: `udp` (one datagram per message), `tcp`, or `tls` (with certificates created for this run)
     #[arg(long, value_parser = parse::transport, default_value = "udp", value_name = "udp|tcp|tls")]
     pub transport: TransportKind,
     /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a fifth of all messages
@@ -78,30 +78,30 @@ pub struct Cluster {
     /// Kills a process, as with `kill -9`, some time after the start: `2@50ms`; may be given several times
     #[arg(long = "kill", value_parser = parse::kill, value_name = "PROCESS@TIME")]
     pub kills: Vec<(usize, Duration)>,
-    /// Kills processes so many times in all, as with `kill -9`, at random moments while they are undecided, and starts them again, at once
-    /// or after a pause; they come back from their disks
+    /// Kills undecided processes this many times in total, as with `kill -9`, at random moments. Each restarts at once or after a pause,
+    /// and recovers from its disk
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub restarts: Option<usize>,
-    /// Processes keep what they must not forget in a new folder inside this one, removed when all is well [default with --restarts: with the
-    /// traces]
+    /// Stores the state of the processes in a new folder inside this one, removed after a successful run [default with --restarts: next to
+    /// the traces]
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<PathBuf>,
     /// Fixes a parameter, such as `--param f=1` [default: the first value that the constraint admits]
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
-    /// The deadline of a round: who has not heard enough by then goes on, unless the algorithm blocks
+    /// The deadline of a round: a process that has not heard enough by then continues, unless the algorithm blocks
     #[arg(long, value_parser = parse::duration, default_value = "20ms", value_name = "TIME")]
     pub round_timeout: Duration,
-    /// How long one run of the whole cluster may take; who still runs then is killed, and the run is not all right
+    /// Time limit for one run of the whole cluster; processes that are still running then are killed, and the run fails
     #[arg(long, value_parser = parse::duration, default_value = "30s", value_name = "TIME")]
     pub timeout: Duration,
-    /// How many runs, one after the other, with seeds S, S + 1, ..; one line a run, and in full only what went wrong
+    /// Number of consecutive runs, with seeds S, S + 1, ..; prints one line per run, and details only for failed runs
     #[arg(long, value_parser = parse::count, default_value = "1", value_name = "NUMBER")]
     pub repeat: usize,
-    /// Seed of coins and injected loss [default: drawn, and printed]
+    /// Seed of coins and injected loss [default: random, and printed]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Keeps cluster file and traces in this folder [default: a temporary one, removed when all is well]
+    /// Saves the cluster file and the traces in this folder [default: a temporary folder, removed after a successful run]
     #[arg(long, value_name = "FOLDER")]
     pub keep: Option<PathBuf>,
     /// Where to draw what was found
@@ -115,8 +115,9 @@ pub struct Cluster {
 /// `certificates`
 #[derive(Arguments, Debug)]
 #[command(after_help = "Example: heardof certificates --cluster cluster.toml\n\n\
-    An authority, and for every process a certificate and a key, in the folder that the cluster file names. The authority's key is not kept.\n\n\
-    Exit codes: 0 made; 2 usage or environment: wrong file, or some are there already")]
+    Creates a certificate authority, and a certificate and a key for every process, in the folder that the cluster file names.\n\
+    The authority's key is discarded.\n\n\
+    Exit codes: 0 created; 2 usage or environment: wrong file, or certificates already exist")]
 pub struct Certificates {
     /// The cluster file (TOML)
     #[arg(long, value_name = "FILE")]
@@ -127,10 +128,10 @@ pub struct Certificates {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n\n\
-    Exit codes: 0 every state agrees; 1 a mismatch, and it is shown; 2 usage or environment: a trace is damaged, or of something else"
+    Exit codes: 0 every state agrees; 1 a mismatch, and it is shown; 2 usage or environment: a trace is damaged, or belongs to another run or algorithm"
 )]
 pub struct Replay {
-    /// The traces of all processes of one run, and the file (*.rs) of the algorithm if the program does not have it
+    /// The traces of all processes of one run, and the source file (*.rs) of the algorithm unless it is built into this program
     #[arg(required = true, value_name = "TRACE")]
     pub traces: Vec<PathBuf>,
     /// Where to draw what was found
@@ -171,10 +172,10 @@ pub struct Bench {
     /// How many instances run at once: one measurement each
     #[arg(long, value_delimiter = ',', default_value = "1,20,1000,10000", value_parser = clap::value_parser!(u64).range(1..=50_000), value_name = "A,B,..")]
     pub in_flight: Vec<u64>,
-    /// How long one measurement proposes
+    /// How long each measurement proposes new values
     #[arg(long, value_parser = parse::duration, default_value = "2s", value_name = "TIME")]
     pub lasts: Duration,
-    /// How messages travel: `udp`, `tcp` or `tls`
+    /// The transport: `udp`, `tcp` or `tls`
     #[arg(long, value_parser = parse::transport, default_value = "tcp", value_name = "udp|tcp|tls")]
     pub transport: TransportKind,
     /// Makes every state durable in this folder before anything that depends on it is sent

@@ -252,7 +252,7 @@ impl<'a> Lives<'a> {
 
     /// Starts a process, for the first time or again.
     fn begin(&mut self, id: usize) -> Result<(), Failure> {
-        let mut child = self.command(id)?.spawn().map_err(|e| Failure::usage(format!("p{id} does not start: {e}")))?;
+        let mut child = self.command(id)?.spawn().map_err(|e| Failure::usage(format!("cannot start p{id}: {e}")))?;
         let streams = [
             (child.stdout.take().map(|s| Box::new(s) as Box<dyn Read + Send>), false),
             (child.stderr.take().map(|s| Box::new(s) as _), true),
@@ -274,7 +274,7 @@ impl<'a> Lives<'a> {
 
     fn command(&self, id: usize) -> Result<Command, Failure> {
         let plan = self.plan;
-        let program = std::env::current_exe().map_err(|e| Failure::usage(format!("own program: {e}")))?;
+        let program = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
         let mut command = Command::new(program);
         command.args(["run", plan.entry.argument(), "--json", "--cluster"]).arg(self.file).arg("--trace").arg(plan.trace(id));
         // Another life has other luck.

@@ -66,7 +66,7 @@ fn rows(results: &Results<'_>) -> Vec<Vec<String>> {
 
 fn outcome(found: &Outcome, partial: bool) {
     for (id, by) in &found.contradictions {
-        println!("  KILLED AND PROVED: {id}: violates {by}, and all conditions are proved: check or prover is wrong");
+        println!("  KILLED AND PROVED: {id}: violates {by}, and all conditions are proved: the checker or prover has a bug");
     }
     for (id, reason) in &found.proved {
         println!("  meets the specification for every n: {id}{}", reason.as_ref().map_or(String::new(), |reason| format!(": {reason}")));

@@ -125,7 +125,7 @@ impl<'a> Cards<'a> {
         let changed = self.run.changed(k, p);
         let mut lines: Vec<String> = (0..changed.len()).filter(|f| changed[*f]).map(|f| self.field(f, &step.after[f])).collect();
         lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
-        lines.extend(step.request.as_ref().map(|request| format!("asked: {request}")));
+        lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
         let (before, after) = (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
         Some(Card::new(lines, after, before != after))
     }
@@ -148,7 +148,7 @@ impl<'a> Cards<'a> {
             End::Retired => (vec!["done".into()], None),
             End::Stopped => (vec!["✕ stopped".into()], None),
             End::Told(outputs) => {
-                let lines = outputs.iter().map(|(field, value)| format!("told: {field} = {}", brief(value))).collect();
+                let lines = outputs.iter().map(|(field, value)| format!("learned: {field} = {}", brief(value))).collect();
                 (lines, outputs.first().and_then(|(_, value)| self.number(brief(value))))
             }
         };

@@ -296,7 +296,7 @@ impl Artist<'_> {
             for (p, card) in column.cards.iter().enumerate() {
                 card.iter().for_each(|card| card.draw(out, to, frame.y(p), p));
                 if round.steps[p].came_back {
-                    out.text("note halo", from, frame.y(p) - 8.0, "came back");
+                    out.text("note halo", from, frame.y(p) - 8.0, "recovered");
                 }
             }
         }

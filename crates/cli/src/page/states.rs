@@ -15,7 +15,7 @@ pub fn table(run: &Run) -> String {
          <thead><tr><th scope=col>round</th>{processes}</tr></thead>\n<tbody>\n<tr><th scope=row>at the start</th>"
     );
     for process in &run.processes {
-        let state = if process.byzantine { "<i>follows no text</i>".into() } else { fields(run, &process.start, None) };
+        let state = if process.byzantine { "<i>Byzantine</i>".into() } else { fields(run, &process.start, None) };
         out += &format!("<td>{state}</td>");
     }
     out += "</tr>\n";
@@ -59,7 +59,7 @@ fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
         out += &format!("<div class=hears>ties {:?}</div>", step.ties);
     }
     if let Some(request) = &step.request {
-        out += &format!("<div class=hears>asked {}</div>", escaped(request));
+        out += &format!("<div class=hears>request {}</div>", escaped(request));
     }
     out + &fields(run, &step.after, Some(run.before(k, p)))
 }
@@ -83,10 +83,10 @@ fn ends(run: &Run) -> String {
         Some((round, End::Crashed)) => format!("crashed in round {round}"),
         Some((round, End::Halted)) => format!("halted before round {round}"),
         Some((round, End::Retired)) => format!("left before round {round}, decided"),
-        Some((round, End::Stopped)) => format!("could not go on in round {round}"),
+        Some((round, End::Stopped)) => format!("stopped in round {round}"),
         Some((round, End::Told(outputs))) => {
             let outputs: Vec<String> = outputs.iter().map(|(field, value)| format!("{field} = {value}")).collect();
-            format!("was told in round {round}: {}", escaped(&outputs.join(", ")))
+            format!("learned in round {round}: {}", escaped(&outputs.join(", ")))
         }
     };
     if run.processes.iter().all(|process| process.end.is_none()) {

@@ -102,7 +102,7 @@ fn who_ends_says_how_and_a_run_without_processes_is_only_a_verdict() {
     let told = vec![("decision".to_string(), "Some(2)".to_string())];
     run.processes[0].end = Some((2, End::Told(told)));
     let text = page(vec![run, Run::default()]).text();
-    for part in ["✕ crashed</text>", "told: decision = 2</text>", "crashed in round 1", "was told in round 2: decision = Some(2)"] {
+    for part in ["✕ crashed</text>", "learned: decision = 2</text>", "crashed in round 1", "learned in round 2: decision = Some(2)"] {
         assert!(text.contains(part), "{part} is missing in\n{text}");
     }
     assert_eq!((text.matches("<section class=story").count(), text.matches("<figure>").count()), (2, 1));

@@ -15,11 +15,11 @@ pub fn print(judged: &[Judged<'_>], explanations: &[Vec<Explanation>]) {
 }
 
 /// Where there is nothing to explain.
-pub const BY_QUANTIFIERS: &str = "The solver found it with its own quantifiers, and does not say how.";
+pub const BY_QUANTIFIERS: &str = "The solver proved this with its own quantifier reasoning and reports no steps.";
 /// What a proof begins with.
 pub const SUPPOSE: &str = "Suppose the hypotheses hold and the goal does not. With";
 /// What stands before the steps.
-pub const FOLLOW: &str = "there follow, each together with those before it:";
+pub const FOLLOW: &str = "these facts follow, each using the earlier ones:";
 /// What it ends with.
 pub const CONTRADICTION: &str = "These contradict each other, for every n.";
 

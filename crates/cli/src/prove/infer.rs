@@ -21,7 +21,7 @@ pub fn infer(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let start = now();
     let (mut verdict, mut results) = (Verdict::Holds, vec![]);
     if args.solver == args::SolverChoice::Both {
-        return Err(Failure::usage("--infer takes one solver; what it prints can be proved with both once it is pasted"));
+        return Err(Failure::usage("--infer takes one solver; paste the inferred invariants, then prove them with --solver both"));
     }
     let solver = solver(args)?;
     for entry in entries(registry, args)? {
@@ -57,7 +57,7 @@ fn infer_one(entry: &Entry, args: &args::Prove, solver: &Choice) -> Result<(Verd
 }
 
 fn print(entry: &Entry, report: &Report, seconds: f64) {
-    let deleted = if report.deleted.is_empty() { "nothing, there is none".into() } else { report.deleted.join(", ") };
+    let deleted = if report.deleted.is_empty() { "none".into() } else { report.deleted.join(", ") };
     println!("{}\ninvariants deleted first: {deleted}\n", entry.heading());
     let mut rows = vec![["template", "candidates", "says"].map(String::from).to_vec()];
     rows.extend(report.drawn.iter().map(|d| vec![d.template.to_string(), d.candidates.to_string(), d.says.to_string()]));
@@ -65,7 +65,7 @@ fn print(entry: &Entry, report: &Report, seconds: f64) {
     let left = &report.left;
     println!("\n{} candidates, each formula before each round", left.drawn);
     println!("{} of them hold in all {} states reachable with n = 1..{}", left.reachable, left.states, left.explored);
-    println!("{} of these are kept by every round with n = 1..{}", left.inductive, left.searched);
+    println!("{} of these are preserved by every round with n = 1..{}", left.inductive, left.searched);
     let needed = if report.holds() { "needed for the safety properties, and " } else { "" };
     println!("{} are {needed}proved to be inductive, for every n:\n", report.needed);
     for invariant in &report.invariants {
@@ -78,7 +78,7 @@ fn print(entry: &Entry, report: &Report, seconds: f64) {
     if report.holds() {
         println!("\nall safety properties proved, for every n, from {} invariants ({seconds:.2} s)", report.invariants.len());
     } else {
-        let why = if report.hurried { "the time was up" } else { "no other choice of candidates is left" };
+        let why = if report.hurried { "the time limit was reached" } else { "no other choice of candidates is left" };
         println!("\nnot all safety properties are proved: {why} ({seconds:.2} s)");
     }
     if !report.invariants.is_empty() {

@@ -74,7 +74,7 @@ fn by_itself(problem: &Problem, condition: &Condition, settings: &Settings) -> R
     let proofs = prove::prove(&alone, &settings, &|_| ()).map_err(|e| Failure::usage(e.to_string()))?;
     Ok(match proofs.as_slice() {
         [Proof { verdict: Verdict::Proved(_), .. }] => Opinion::Confirmed,
-        [proof] => Opinion::Doubted(format!("by itself {}: {}", word(proof), means(proof))),
+        [proof] => Opinion::Doubted(format!("its own verdict is {}: {}", word(proof), means(proof))),
         _ => Opinion::Doubted("no verdict".into()),
     })
 }

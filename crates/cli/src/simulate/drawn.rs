@@ -97,8 +97,8 @@ fn story(entry: &Entry, judged: &Judged, campaign: &Campaign<'_>, reproduce: Rep
     own.extend(others);
     let mut said = own.into_iter().map(|says| says.strip_prefix(&here).unwrap_or(says).to_string());
     let verdict = said.next().unwrap_or_else(|| "An execution of the model".into());
-    let outside = judged.outside.iter().map(|name| format!("Outside of the assumed `{name}`."));
-    let excused = judged.excused.iter().map(|why| format!("Not everybody has to decide: {why}."));
+    let outside = judged.outside.iter().map(|name| format!("The run violates the assumed `{name}`."));
+    let excused = judged.excused.iter().map(|why| format!("Missing decisions are excused: {why}."));
     let plan = std::iter::once(format!("Simulated with {}.", judged.plan));
     Ok(Story {
         of: format!("{}, seed {}, instance {instance}", entry.name, judged.plan.seed),

@@ -49,7 +49,7 @@ pub fn print(sizes: &[OfSize]) {
     if sizes.is_empty() {
         return;
     }
-    let mut rows = vec![["processes", "process-rounds", "µs each", "decisions", "not made"].map(String::from).to_vec()];
+    let mut rows = vec![["processes", "process-rounds", "µs each", "decisions", "excused"].map(String::from).to_vec()];
     rows.extend(sizes.iter().map(|size| {
         let Tally { process_rounds, pairs, excused, .. } = size.tally;
         vec![

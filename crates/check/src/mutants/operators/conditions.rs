@@ -164,7 +164,7 @@ fn branches(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     }
     if is_statement(a) && !matches!(b.node, ExprNode::Unit | ExprNode::Set(..)) {
         let new = ExprNode::If(Box::new(c.clone()), Box::new(a.clone()), boxed(ExprNode::Unit));
-        out.push(change("else", "drop", "what is done otherwise is dropped", new));
+        out.push(change("else", "drop", "the `else` branch is dropped", new));
     }
 }
 
@@ -199,7 +199,7 @@ fn asked(name: &str, of: &Expr, args: &[Expr], role: Role, out: &mut Vec<Change>
         ("coordinator", []) => {
             // Everybody its own coordinator: only a context knows `id`.
             if let ExprNode::Var(ctx) = &of.node {
-                out.push(change("coordinator", "to id", "everybody takes itself for the coordinator", ask(ctx, "id", vec![])));
+                out.push(change("coordinator", "to id", "every process acts as the coordinator", ask(ctx, "id", vec![])));
             }
         }
         _ => {}

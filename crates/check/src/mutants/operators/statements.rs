@@ -128,7 +128,7 @@ fn body(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
         }
         Part::Halted => {
             for b in [true, false] {
-                let words = if b { "everybody has halted from the start" } else { "nobody ever halts" };
+                let words = if b { "every process has halted from the start" } else { "no process ever halts" };
                 out.push(change("body", b.to_string(), words, ExprNode::Bool(b)));
             }
         }
