@@ -52,9 +52,9 @@ SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and h
 Events are logged to standard output, one per line, as key=value pairs.
 Exit codes: 2 usage, environment, or a state that differs from that of the others";
 
-/// Somebody has asked the program to end.
+/// Set when a signal asks the program to stop.
 static ENDS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
-/// What happens, for whoever reads it.
+/// The event log on standard output.
 static LINES: LazyLock<Lines> = LazyLock::new(|| Lines::to(std::io::stdout()));
 
 /// Does what the command line asks for.
