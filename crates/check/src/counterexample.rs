@@ -40,7 +40,7 @@ pub struct Round {
     pub number: usize,
     /// The name of the round type.
     pub name: String,
-    /// Whom each process hears; empty for halted ones.
+    /// The heard-of set of each process; empty for halted ones.
     pub heard: Vec<Set<Pid>>,
     /// What each process hears instead of what was sent to it, by sender; of Byzantine processes whatever it hears.
     pub forged: Vec<Map<Pid, Datum>>,

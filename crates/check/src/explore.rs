@@ -1,4 +1,4 @@
-//! Breadth-first exploration of everything reachable from one first configuration.
+//! Breadth-first exploration of the states reachable from one initial configuration.
 
 use crate::hash::States;
 use crate::joint::{Covered, Numbered, Trouble};

@@ -1,4 +1,4 @@
-//! What the adversary may do besides losing messages: alter what a process hears, or speak for Byzantine processes.
+//! What the adversary may do besides losing messages: alter received messages, or choose the messages of Byzantine processes.
 //!
 //! With value faults, of the messages that a process hears in a round up to α are altered; with Byzantine faults every message of
 //! certain processes, the same ones in every round, is whatever the adversary likes, another for each receiver. What is heard instead is
@@ -7,8 +7,8 @@
 //! is sent in this round. Types that are not enumerated (strings, maps) leave only the latter. An altered message differs from what
 //! was sent, and one may be made up where nothing was sent.
 //!
-//! Worked example: A(T, E, 1) with three processes that send 0, 0 and 1. Who hears all three has the mailboxes {0, 0, 1} as sent, and
-//! {1, 0, 1}, {0, 1, 1}, {0, 0, 0} with one altered: three distinct ones, as it does not matter who said what.
+//! Worked example: A(T, E, 1) with three processes that send 0, 0 and 1. A process that hears all three has the mailbox {0, 0, 1} as sent,
+//! and {1, 0, 1}, {0, 1, 1}, {0, 0, 0} with one message altered: three distinct ones, as the senders do not matter.
 //!
 //! Source: M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating corrupted communication. PODC 2007,
 //! Section 2.
@@ -45,7 +45,8 @@ impl Fault {
     }
 }
 
-/// Every choice of Byzantine processes, up to renaming of those outside `apart`; nobody first. One with value faults or none.
+/// Every choice of Byzantine processes, up to renaming of those outside `apart`; the empty set first. With value faults or benign faults
+/// there is one choice.
 pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: &Bounds, apart: u64) -> Result<Vec<Fault>, CheckError> {
     let stuck = |why| CheckError::Stuck { function: "faults".into(), why };
     let forgeries = || forgeries(machine.algorithm(), bounds);
@@ -72,8 +73,8 @@ pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: 
     }
 }
 
-/// Whether something can be forged with these parameters: one message to everybody, all else arrives, and the predicates of every round
-/// admit it. (Those over a state are taken to.)
+/// Whether a message can be forged with these parameters: the predicates of every round admit that each process receives one forged message
+/// and all others as sent. (Predicates over a state are assumed to admit it.)
 pub fn possible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<bool, CheckError> {
     let all: Set<Pid> = Pid::all(n).collect();
     let others: Set<Pid> = Pid::all(n.saturating_sub(1)).collect();

@@ -1,4 +1,4 @@
-//! State formulas taken apart, so that most of an invariant is looked up instead of evaluated.
+//! Splits state formulas into conjuncts, so that most of an invariant is looked up instead of evaluated.
 //!
 //! Worked example: LastVoting's `adopted`, `s.forall(|i| s[i].ts <= Some(s.phase()) && implies(.., s[s.coordinator()].vote.is(&s[i].x)))`,
 //! becomes two conjuncts: one that reads a single process ([`Reads::One`]) and one that reads a process and the coordinator
@@ -17,7 +17,7 @@ pub struct Conjunct<'a> {
     /// The formula: for `One`, `Leader` and `Two` the body of the quantifier.
     pub body: &'a Expr,
     /// For `Whole` formulas of the form `s.forall(|i| ..) || ..`: the variable and the body of that quantifier, if it reads only s[i].
-    /// Where it holds of everybody, the rest need not be evaluated.
+    /// If it holds for every process, the rest need not be evaluated.
     pub unless: Option<(&'a str, &'a Expr)>,
 }
 
@@ -103,8 +103,8 @@ fn unless<'a>(e: &'a Expr, system: &'a str) -> Option<(&'a str, &'a Expr)> {
     (own && !first_states).then_some((*i, body))
 }
 
-/// Whether a function over one state gives no process a name of its own, so that it holds whoever is in which state: its system is only
-/// quantified over, counted and indexed, and it calls nothing but `implies`.
+/// Whether a function over one state names no particular process, so that permuting the local states does not change its result: its system
+/// is only quantified over, counted and indexed, and it calls nothing but `implies`.
 pub fn anonymous(f: &Function) -> bool {
     const NAMELESS: [&str; 11] = [
         "forall",

@@ -113,7 +113,7 @@ impl Stepper<'_> {
         }
         let with_kernel = self.set.facts.uses_kernel;
         if s.active == 0 {
-            // Nobody changes, but another process may lead.
+            // No local state changes, but another process may lead.
             sorted.copy_from_slice(next);
             sort_free(sorted, n, apart, with_kernel);
             emit(next, sorted);
@@ -145,8 +145,8 @@ impl Stepper<'_> {
         Ok(Covered { assignments, products })
     }
 
-    /// Whether a rule admits that some hear nothing because they have halted. What is demanded of each process is demanded of those that go
-    /// on; but a predicate may speak of a certain process, or of all together when nobody goes on.
+    /// Whether a rule admits that halted processes hear nothing. A condition on each process applies only to active ones; but a predicate
+    /// may refer to a particular process, or to the whole system when no process is active.
     fn admits_silence(&self, s: &Situation, rule: &Numbered, view: &Viewed<'_>) -> Result<bool, Trouble> {
         let following = ((1 << self.set.n) - 1) & !self.set.fault.byzantine;
         if s.active == following || (s.active != 0 && !rule.rule.names_one()) {
@@ -396,8 +396,8 @@ impl Stepper<'_> {
         Ok(admitted.len() as u128)
     }
 
-    /// The numbers of the complete assignments that a rule admits. They depend on the state only where the rule reads it: else what each
-    /// process may choose, too, follows from the round, who is active, the kernel and, if all hear the same, what that is.
+    /// The numbers of the complete assignments that a rule admits. They depend on the state only if the rule reads it. Otherwise the
+    /// choices of each process follow from the round, the active processes, the kernel and, if all hear the same set, that set.
     fn admitted_wholes(
         &mut self,
         s: &Situation,
@@ -492,9 +492,9 @@ struct Chosen {
     outcomes: Vec<u32>,
     /// What each later process may still choose.
     families: Vec<u128>,
-    /// Whom everybody has heard in all rounds.
+    /// The processes that all processes have heard in all rounds.
     kernel: u64,
-    /// Whom everybody has heard in this round, where that counts.
+    /// The processes that all processes have heard in this round, if that matters.
     meet: u64,
 }
 

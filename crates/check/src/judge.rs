@@ -1,4 +1,4 @@
-//! Specification functions on rows, with what a table can answer looked up.
+//! Evaluates specification functions on rows, using cached verdicts where possible.
 //!
 //! Worked example: LastVoting's `adopted` reads a process and the coordinator, so its verdict on a state is n look-ups. Agreement reads two
 //! processes: n (n + 1) / 2 look-ups. `anchored` quantifies over values and phases and counts: it is evaluated, once for each multiset of

@@ -1,16 +1,16 @@
 //! Explicit-state checking of Heard-Of algorithms for small n.
 //!
-//! * [`run`]: `check`, all sizes, parameters and first configurations; [`options`]: what to check, and what is refused
-//! * `text`, `formula`, `predicate`, `quorums`: what the text says about symmetry, formulas, predicates and thresholds
+//! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to check, and what is refused
+//! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its processes
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
 //! * [`sift()`]: which of many invariants reachable states violate
 //! * [`counterexample`]: runs that a person can follow and a machine can replay
-//! * [`mutants`]: mutations of the text, and the matrix of what kills them
+//! * [`mutants`]: mutations of an algorithm, and the matrix of what kills them
 //!
-//! A check speaks of the sizes it names and of no other: it is not a proof.
+//! A check covers only the sizes that it reports: it is not a proof.
 
 pub mod counterexample;
 mod error;

@@ -1,10 +1,10 @@
-//! Liveness: the ladder of stages, and exact leads-to under good phases.
+//! Liveness: the sequence of stages (the *ladder*), and exact leads-to under good phases.
 //!
-//! A good phase is one whose rounds satisfy every `#[safety]` and the `#[liveness]` predicates that speak of them. From every reachable
-//! state at a phase boundary: a good phase leads from stage k − 1 to stage k (and through the waypoints of stage k); a stage, once
-//! reached, stays under any phase; the last stage implies `#[termination]`. Independently of the ladder, good phases are run one after
-//! the other from *all* reachable states until none is left that has not terminated; their number is the bound reported. Where the text tells
-//! phases apart no state comes again, so that a number of them has to do: see [`recurring`].
+//! A good phase is one whose rounds satisfy every `#[safety]` predicate and the `#[liveness]` predicates that apply to them. From every
+//! reachable state at a phase boundary: a good phase leads from stage k − 1 to stage k (and through the waypoints of stage k); a stage,
+//! once reached, is stable under any phase; the last stage implies `#[termination]`. Independently of the ladder, consecutive good phases
+//! are run from *all* reachable states until every state has terminated; their number is the reported bound. If the algorithm depends on
+//! the phase number, no state repeats, so a fixed number of good phases has to suffice: see [`recurring`].
 //!
 //! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes all estimates equal, another decides.
 
@@ -133,7 +133,7 @@ impl Liveness {
         if !laddered && !stepper.set.facts.uses_round && live.failures.is_empty() && !phases.good.is_empty() {
             live.goes_round(stepper, judge, phases, explored, &boundary, &terminations)?;
         }
-        // Where there was nothing to climb and nobody to wait for, no good phase was run.
+        // If there was no stage to reach and no process to wait for, no good phase was run.
         for state in boundary {
             if live.good_phases > 0 || phases.good.is_empty() {
                 break;
@@ -263,7 +263,8 @@ impl Liveness {
         Ok(())
     }
 
-    /// Counts the dead ends that have not terminated, by whether some process has halted. One that nobody tells of a decision is a failure.
+    /// Counts the dead ends that have not terminated, by whether some process has halted. A dead end is a failure if no process passes on a
+    /// decision.
     fn count_blocked(
         &mut self,
         stepper: &mut Stepper<'_>,

@@ -1,4 +1,4 @@
-//! What to check, and what is refused.
+//! The options of a check, and their validation.
 
 pub use crate::error::CheckError;
 
@@ -61,7 +61,8 @@ pub struct Options {
     pub threads: usize,
     /// States of one first configuration before it is given up.
     pub limit_states: u64,
-    /// Successors to generate for one number of processes and one value of the parameters that nobody asked for, before they are left out.
+    /// Limit on the successors for one number of processes and one value of the parameters that the user did not request. Beyond it the
+    /// case is left out.
     pub limit_unasked: u64,
     /// The same for one that was asked for; `None`: it is looked at whatever that takes.
     pub limit_asked: Option<u64>,

@@ -1,4 +1,4 @@
-//! Communication predicates taken apart, so that the adversary's choices are filtered process by process.
+//! Decomposes communication predicates, so that the adversary's choices are filtered process by process.
 //!
 //! Worked example: `ho.uniform() && 3 * ho.min_len() > 2 * ho.n()` is the flag [`Rule::uniform`] and the condition
 //! `3 * ho.of(p).len() > 2 * ho.n()` on each process. `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has
@@ -20,7 +20,7 @@ pub struct Rule {
     at: Vec<(Part, Expr)>,
     /// Conditions on what two processes hear.
     pub two: Vec<Part>,
-    /// Everybody hears the same set.
+    /// All processes hear the same set.
     pub uniform: bool,
     /// Conditions on the kernel of the round, and on nothing else that is heard.
     pub kernel: Vec<Part>,
@@ -117,7 +117,7 @@ impl Rule {
                     }
                 }
             }
-            // ho.kernel().contains(t): everybody hears t.
+            // ho.kernel().contains(t): every process hears t.
             if name == "contains"
                 && matches!(&of.node, ExprNode::Method(m, k, _) if m == "kernel" && is_ho(k))
                 && reads_only(&args[0], ho, &[])
@@ -184,7 +184,8 @@ impl Rule {
         !self.at.is_empty()
     }
 
-    /// Whether the conditions on processes that do not take part are satisfied; where nobody does, the whole predicates, as they are written.
+    /// Whether the conditions on processes that do not take part are satisfied. If no process takes part, the whole predicates are
+    /// evaluated as written.
     pub fn admits_absent(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
         if view.heard.active.is_empty() {
             for part in &self.written {

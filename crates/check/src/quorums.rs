@@ -1,10 +1,10 @@
-//! The number of processes at which the thresholds of a text leave least room.
+//! The number of processes at which the thresholds of an algorithm are tightest.
 //!
-//! More than 2n/3 are 5 of 6, and 5 of 7: only the latter is as few as it gets. A quorum that is too small may show only where every quorum of
-//! the text is that small, and that may be beyond the sizes that are checked unasked.
+//! More than 2n/3 means 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest possible margin. A quorum that is too
+//! small may cause a violation only when every quorum of the algorithm is that tight, which may be beyond the default sizes.
 //!
 //! Worked example: deciding on more than 2n/3 equal values and recovering from more than n/2 loses a decision from n = 7 on. 2n/3 and n/2 are
-//! both missed by least at n = 7, as 3 · 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
+//! both exceeded by the smallest margin at n = 7, as 3 · 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
 
 use crate::options::MAX_N;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Op};

@@ -1,4 +1,4 @@
-//! `check`: all sizes, parameters and first configurations, on as many threads as wanted.
+//! `check`: all sizes, parameters and initial configurations, on any number of threads.
 
 mod assemble;
 mod glance;
@@ -47,11 +47,11 @@ pub struct Figures {
     pub depth: usize,
     /// Rounds explored, if the text tells them apart; `None`: all rounds.
     pub rounds: Option<usize>,
-    /// Good phases in a row after which everybody has terminated, from every reachable state; `None`: not looked at.
+    /// Consecutive good phases after which all processes have terminated, from every reachable state; `None`: not checked.
     pub good_phases: Option<usize>,
     /// Boundary states, not terminated, in which the predicates admit nothing any more and some process has halted.
     pub blocked: u64,
-    /// The same with nobody halted: runs that no admissible run continues.
+    /// The same with no process halted: runs that no admissible run continues.
     pub dead_ends: u64,
 }
 
@@ -97,7 +97,7 @@ pub struct Progress {
     pub total: usize,
 }
 
-/// Who begins with what, for every first configuration.
+/// The input of each process, for every initial configuration.
 type Configurations = Vec<Vec<Datum>>;
 
 /// A system to explore.
@@ -184,7 +184,7 @@ pub fn check(machine: &dyn Machine, options: &Options, progress: &(dyn Fn(Progre
     check_until(machine, options, progress, &AtomicBool::new(false))
 }
 
-/// The same for people who wait: once it is `late`, what nobody asked for is left out, and named.
+/// The same with a deadline: once `late` is true, cases that the user did not request are left out and reported.
 pub fn check_until(
     machine: &dyn Machine,
     options: &Options,

@@ -1,7 +1,7 @@
 //! Which state functions are false in a reachable state: all of them in one exploration, without the runs that show it.
 //!
 //! Worked example: invariant inference asks of hundreds of candidates at once which ones two values and three processes already refute.
-//! A run for each would cost more than the exploration, and nobody reads them.
+//! A counterexample for each would cost more than the exploration, and inference does not use them.
 
 use crate::explore::{Broken, Reach, explore};
 use crate::judge::Judge;

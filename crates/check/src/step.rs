@@ -3,11 +3,11 @@
 //! A state is a row of words: one for each process (the number of the pair first state, current state), then the round, then the
 //! kernel of earlier rounds as a bit mask. Interchangeable processes are kept sorted.
 //!
-//! The outcomes of a process depend on its state and on the messages addressed to it, not on who else hears what; so they are worked
-//! out once for each such situation and remembered. Where the rule of the round relates processes to each other (`no_split`, say), the
+//! The outcomes of a process depend on its state and on the messages addressed to it, not on the heard-of sets of other processes; so they
+//! are computed once for each such situation and cached. Where the rule of the round relates processes to each other (`no_split`, say), the
 //! product is taken step by step, carrying what each later process may still hear; see [`crate::joint`].
 //!
-//! Worked example: One-Third Rule, n = 4, three estimates 0 and one 1. Everybody is sent the same four messages, so all four processes
+//! Worked example: One-Third Rule, n = 4, three estimates 0 and one 1. Each process is sent the same four messages, so all four
 //! have the same outcomes: stay, or take 0, or take and decide 0. The 2^16 assignments become at most 3^4 products, and, the three
 //! equal processes being interchangeable, 10 · 3 rows.
 
@@ -137,7 +137,7 @@ impl<'m> Stepper<'m> {
         row[self.set.n] as usize
     }
 
-    /// The kernel of a row; everybody, where nobody asks.
+    /// The kernel of a row; all processes if the kernel is not used.
     pub fn kernel(&self, row: &[u32]) -> u64 {
         if self.set.facts.uses_kernel { u64::from(row[self.set.n + 1]) } else { (1 << self.set.n) - 1 }
     }
@@ -161,7 +161,7 @@ impl<'m> Stepper<'m> {
         Ok(mask)
     }
 
-    /// The processes that keep their places when a row is sorted: who may not be renamed, and who follows no text.
+    /// The processes that stay in place when a row is sorted: those that must not be renamed, and Byzantine ones.
     pub fn placed(&mut self, round: usize) -> Result<u64, Stuck> {
         Ok(self.told_apart(round)? | self.set.fault.byzantine)
     }
@@ -173,7 +173,7 @@ impl<'m> Stepper<'m> {
         Ok(())
     }
 
-    /// Who leads the phase of `round`.
+    /// The coordinator of the phase of `round`.
     pub fn coordinator(&mut self, round: usize) -> Result<Pid, Stuck> {
         let phase = round / self.rounds;
         if let Some(c) = self.coordinators.get(&phase) {

@@ -1,10 +1,11 @@
-//! What the text of an algorithm says about its state space: does the round number matter, who is told apart, what is remembered.
+//! Static analysis of an algorithm's state space: whether the round number matters, which processes are distinguished, and what a state
+//! must record.
 //!
 //! Worked example: LastVoting's state holds no process id, yet its processes are not interchangeable, because `ctx.coordinator()` is
 //! asked and `coordinator` depends on the phase. So [`Facts::told_apart`] at round r names the coordinators of the phases from r on, and
 //! only the others are renamed.
 //!
-//! What has no text (`#[native]`) may read anything: then rounds are told apart and nobody is renamed.
+//! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no process is renamed.
 
 use crate::injected_bug::{Bug, injected};
 use heardof_core::ir::sorts::ordered;
@@ -18,7 +19,7 @@ use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 pub struct Facts {
     /// Some function reads the round, the phase, or a coordinator that changes with it.
     pub uses_round: bool,
-    /// Some function asks who the coordinator is.
+    /// Some function reads the coordinator.
     pub uses_coordinator: bool,
     /// Some predicate or invariant reads the kernel of earlier rounds.
     pub uses_kernel: bool,
@@ -28,7 +29,7 @@ pub struct Facts {
     pub split: bool,
     /// Moreover only the set of first states matters, not how often each occurs.
     pub first_as_set: bool,
-    /// Something that is looked at on a phase boundary asks who the coordinator of the phase to come is.
+    /// A function that is evaluated at a phase boundary reads the coordinator of the next phase.
     leader_at_boundary: bool,
     /// Some function other than `coordinator` asks for `ctx.id()`.
     uses_id: bool,
@@ -221,9 +222,9 @@ fn names_parameters(a: &Algorithm) -> bool {
     read > read_harmlessly
 }
 
-/// Whether first and current states of one process cannot meet. Who is asked for its first state is then any process of the system, chosen by
-/// a quantifier and used for nothing else (as an index, in `i == j`, as an element of a set); and no system is given away, to a helper say,
-/// whose reads would have to be followed.
+/// Whether no formula relates the initial and the current state of the same process. A process whose initial state is read is then bound by
+/// a quantifier over the system and used for nothing else (as an index, in `i == j`, as an element of a set); and no system is passed on,
+/// for example to a helper, whose reads would have to be followed.
 fn first_apart(a: &Algorithm) -> bool {
     let asks = |body: &Expr| body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"));
     let bodies = a.specs.iter().map(|s| &s.function).chain(&a.functions).filter_map(|f| f.body.as_ref().ok());

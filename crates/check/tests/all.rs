@@ -1,4 +1,4 @@
-//! The tests of the checker that know it from outside.
+//! The integration tests of the checker.
 
 mod brute_force;
 mod corrupted;

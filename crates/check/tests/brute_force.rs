@@ -1,4 +1,4 @@
-//! The checker against its dumb twin: the same states, the same assignments, the same verdicts, with renaming and without.
+//! The checker against its brute-force twin: the same states, the same assignments, the same verdicts, with renaming and without.
 
 #[path = "faults/mod.rs"]
 mod faults;
@@ -93,7 +93,7 @@ impl Case {
         (first..phases).map(|k| self.machine.coordinator(Phase::new(k), n, parameters).expect("a coordinator").index()).collect()
     }
 
-    /// The same world for all that differ by a renaming which nobody notices.
+    /// The same representative for all worlds that differ only by a renaming that the algorithm cannot observe.
     fn orbit(&self, n: usize, parameters: &Datum, w: &World) -> (Vec<(Datum, Datum, bool)>, Vec<Datum>, usize) {
         let leaders = self.leaders(n, parameters, w.round);
         let first = |p: usize| if self.first_belongs { w.first[p].clone() } else { Datum::Unit };
@@ -250,7 +250,7 @@ fn with(mut a: Algorithm, kind: SpecKind, text: &str) -> Algorithm {
     a
 }
 
-/// One round in which everybody sends its vote to all, and takes over that of the manager, who is not called coordinator.
+/// One round in which every process broadcasts its vote and adopts that of the manager, which is not called coordinator.
 fn led_by_parameter(update: &str) -> Algorithm {
     let mut a = described::<TwoPhaseCommit>();
     a.coordinator = None;
@@ -267,7 +267,7 @@ fn led_by_parameter(update: &str) -> Algorithm {
     with(a, SpecKind::Property, text)
 }
 
-/// Who starts with `false` may abort, others may not: a property of a process and its own first state. The local state forgets it.
+/// Only a process that starts with `false` may abort: a property of a process and its initial state. The local state forgets it.
 fn remembering(property: &str) -> Algorithm {
     let mut a = described::<TwoPhaseCommit>();
     a.coordinator = None;

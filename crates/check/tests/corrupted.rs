@@ -1,5 +1,5 @@
 //! Algorithms for corrupted messages and Byzantine processes: right thresholds hold, wrong ones do not, and the runs that show it are
-//! as calm as can be and are runs of the compiled algorithm.
+//! as free of faults as possible and are runs of the compiled algorithm.
 
 use heardof_algorithms::{Ate, ByzantineBenOr, Ute};
 use heardof_check::{CheckError, Options, Report, check};

@@ -107,7 +107,7 @@ fn the_mistakes_that_the_literature_warns_of_elsewhere() {
     }
 }
 
-/// Runs one phase of three processes in which everybody hears everybody; all that can go wrong is a sort.
+/// Runs one phase of three processes without message loss; only a sort error can occur.
 fn run_phase(algorithm: Algorithm) -> Result<(), Stuck> {
     const N: usize = 3;
     let bounds = Bounds { n: N, values: 2, phases: 2, nat: 2 };

@@ -1,4 +1,4 @@
-//! What has no text may read anything: it runs compiled, and whatever rests on the text is left out.
+//! A native function may read anything: it runs compiled, and everything that needs its IR is disabled.
 
 use heardof::prelude::*;
 use heardof_check::{Options, Report, check};
@@ -121,7 +121,7 @@ impl Round<Asked> for Listen {
 
 #[spec]
 impl Asked {
-    /// False as soon as somebody asks for something.
+    /// False as soon as a process gets a request.
     #[property]
     pub fn unasked(s: &System<Self>) -> bool {
         s.forall(|i| !s[i].asked)

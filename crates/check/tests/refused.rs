@@ -54,7 +54,7 @@ fn the_same_text_over_state_and_heard_of_sets_is_checked() {
     let text = "(fn some (before now) (method forall before (lam (p) (op > (method len (method of now p)) 0))))";
     let machine = Interpreted::new(with(SpecKind::Safety, Speaks::StateHeard, text));
     let report = check(&machine, &small(), &|_| {}).expect("it is over one round");
-    // Everybody hears somebody: of the 16 assignments of a state 9 are left.
+    // No heard-of set is empty: of the 16 assignments of a state 9 are left.
     assert!(report.figures.iter().all(|f| f.assignments == 9 * u128::from(f.states)), "{:?}", report.figures);
 }
 
@@ -84,7 +84,7 @@ fn sizes_that_nobody_asked_for_and_that_take_long_are_left_out_and_named() {
     assert_eq!(looked, [1, 2]);
     assert_eq!(left_out[0], "left out, because it takes long: n = 3; check it with `-n 3`");
     assert_eq!(left_out.len(), 3);
-    // Who asks for a size gets it, and the smallest is looked at in any case.
+    // A requested size is always checked, and so is the smallest.
     assert_eq!(sizes(Options { limit_unasked: 0, n: Some(3..=3), ..Options::default() }), (vec![3], vec![]));
     assert_eq!(sizes(Options { limit_unasked: 0, ..Options::default() }).0, [1]);
 }
@@ -100,7 +100,7 @@ fn who_waits_gets_what_was_asked_for_and_the_smallest_size() {
     assert_eq!((sizes(None), sizes(Some(2..=3))), (vec![1], vec![2, 3]));
 }
 
-/// A size that is too large is an error for those who asked for it.
+/// A size that is too large is an error if the user requested it.
 #[test]
 fn sizes_that_are_too_large_are_left_out_unless_asked_for() {
     let few = Options { limit_states: 12, ..Options::default() };

@@ -1,4 +1,5 @@
-//! Nothing false holds and nothing true is refuted: small texts of `testdata/soundness`, as a new user might write them, and what is right.
+//! No false claim holds and no true claim is refuted: the small algorithms of `testdata/soundness`, as a new user might write them, with
+//! their expected verdicts.
 
 use heardof_check::{Options, Report, check, induction};
 use heardof_core::heard_of::HeardOfData;
@@ -12,7 +13,7 @@ const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
 
 /// The text, what is violated (nothing: it holds), and the smallest n at which that shows.
 const TEXTS: [(&str, &str, usize); 26] = [
-    // Who may be renamed, and whose first state is whose.
+    // Which processes may be renamed, and which initial state belongs to which process.
     ("h2_first_states", "claim", 2),
     ("first_set", "same_holders", 2),
     ("first_of_halted", "none_halts", 1),
@@ -28,7 +29,7 @@ const TEXTS: [(&str, &str, usize); 26] = [
     ("v1_contradictory", "never_so", 1),
     ("no_inputs", "both", 1),
     ("no_goal", "", 0),
-    // Who has halted is silent.
+    // A halted process is silent.
     ("l1_halted_leaves_too_few", "termination", 2),
     ("halted_smallest", "all_done", 2),
     ("c1_all_halted", "", 0),

@@ -225,7 +225,7 @@ pub struct Prove {
 }
 
 impl Prove {
-    /// Whether somebody looks at the proofs themselves.
+    /// Whether an option needs the full proofs.
     pub fn asks_for_proofs(&self) -> bool {
         self.certificates.is_some() || self.explain || self.html.is_some() || self.solver == SolverChoice::Both
     }
@@ -400,7 +400,7 @@ pub struct Mutants {
     pub json: bool,
 }
 
-/// Who judges a mutant.
+/// The tool that judges a mutant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 pub enum Judges {
     /// The check, for small n

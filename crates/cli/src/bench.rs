@@ -1,4 +1,4 @@
-//! `bench`: how many decisions a second, at what cost, on real sockets.
+//! `bench`: decisions per second and their cost, on real sockets.
 
 pub use crate::typed::Benched;
 

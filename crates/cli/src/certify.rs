@@ -1,4 +1,4 @@
-//! `certify`: proofs checked by somebody who did not make them, against the conditions that the algorithms' texts demand.
+//! `certify`: checks proofs independently of the prover, against the conditions generated from the algorithms.
 
 use crate::args;
 use crate::check::threads;

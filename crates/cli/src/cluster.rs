@@ -1,4 +1,4 @@
-//! `cluster`: a local cluster of OS processes, with faults on purpose, judged and replayed.
+//! `cluster`: a local cluster of OS processes with injected faults; the run is checked and replayed.
 
 mod incarnations;
 
@@ -169,7 +169,7 @@ impl Plan<'_> {
             let _ = std::fs::remove_dir_all(storage);
         }
         let Lived { processes, kills, timed_out } = Lives::new(self, &file, start).run()?;
-        // A process killed before it wrote its first line took no step: nobody heard it either.
+        // A process killed before it wrote its first line took no step, so no other process heard it.
         let traces: Vec<PathBuf> =
             (0..self.args.n).map(|id| self.trace(id)).filter(|p| std::fs::metadata(p).is_ok_and(|m| m.len() > 0)).collect();
         if traces.is_empty() {
@@ -198,13 +198,13 @@ impl Plan<'_> {
         self.args.storage.as_ref().map(|folder| folder.join(format!("local-{}", self.seed))).or_else(own)
     }
 
-    /// The folder of the certificates, for TLS: nobody else's.
+    /// The folder of the TLS certificates, private to this run.
     fn certificates(&self) -> String {
         format!("local-{}-certificates", self.seed)
     }
 
-    /// What is assumed of the network: what the algorithm does not enforce, and, for processes that may lie, that nobody else on this machine
-    /// speaks as one of them.
+    /// What is assumed of the network: the predicates that the algorithm does not enforce and, with Byzantine processes, that no other
+    /// program on this machine impersonates a process.
     fn assumed(&self) -> Vec<String> {
         let lies = matches!(self.entry.machine.faults(&self.parameters), Ok(Faults::Byzantine { at_most: 1.. }));
         let links = (lies && self.args.transport != TransportKind::Tls).then(|| AUTHENTIC_LINKS.to_string());

@@ -1,4 +1,4 @@
-//! `demo`: one minute that shows all of it.
+//! `demo`: a one-minute tour of the main commands.
 
 use crate::args::{Args, Command, Demo};
 use crate::registry::Registry;

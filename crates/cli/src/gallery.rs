@@ -20,7 +20,7 @@ const SIZES: [usize; 9] = [4, 3, 5, 6, 7, 8, 9, 2, 1];
 
 /// How many inputs are drawn to find some that may go together.
 const DRAWS: usize = 1000;
-/// With how many of them it is tried whether everybody decides.
+/// How many of them are tried in search of a run in which all processes decide.
 const TRIES: usize = 50;
 /// The same runs every time.
 const SEED: u64 = 1;
@@ -31,7 +31,7 @@ pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
     for entry in entries {
         let undrawn = |why: Stuck| Failure::usage(format!("{}: a run cannot be drawn: {why}", entry.name));
         let starts = starts(entry).map_err(undrawn)?;
-        // One with which everybody decides when nothing fails, if there is one.
+        // Prefer a start from which all processes decide when nothing fails.
         let mut good = None;
         for start in starts.iter().take(TRIES) {
             let run = played(&*entry.machine, start, 0, SEED).map_err(undrawn)?;

@@ -1,4 +1,5 @@
-//! The command line of Heardof: `list explain check prove certify solve mutants run cluster certificates replay demo` for any set of algorithms.
+//! The command line of Heardof for any set of algorithms:
+//! `list explain check prove certify solve mutants simulate run cluster certificates replay bench demo`.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`: `heardof::cli!(MyAlgorithm<u64>);`.
 //!
@@ -93,7 +94,7 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// The exit code of a process that writes where nobody reads: 128 + SIGPIPE.
+/// The exit code of a process that writes to a closed pipe: 128 + SIGPIPE.
 const UNREAD: i32 = 141;
 
 /// Runs the command line of this process with the algorithms of `registry`.
@@ -110,7 +111,7 @@ pub fn main(mut registry: Registry) -> ExitCode {
     };
     // A panic of an algorithm is a finding of the checker, reported with its trace; the default message would only disturb it.
     std::panic::set_hook(Box::new(|info| {
-        // Whoever reads what we print, as `head` does, has read enough.
+        // The reader of our output, such as `head`, has closed the pipe.
         if info.payload_as_str().is_some_and(|said| said.starts_with("failed printing to stdout")) {
             std::process::exit(UNREAD);
         }

@@ -1,4 +1,4 @@
-//! `list` and `explain`: what an algorithm is, from its text.
+//! `list` and `explain`: descriptions of algorithms, generated from their IR.
 
 use crate::args;
 use crate::check::constraint;

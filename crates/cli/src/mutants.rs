@@ -1,4 +1,4 @@
-//! `mutants`: which mutations of the text the check notices, from which n on, and which the prover proves to be none for any n.
+//! `mutants`: which mutants the check kills, from which n on, and which the prover proves correct for every n.
 
 mod outcome;
 mod prover;
@@ -99,7 +99,7 @@ fn check(entry: &Entry, args: &args::Mutants) -> Matrix {
     let options = MatrixOptions {
         n: args.n.clone().unwrap_or_else(|| default_sizes(a)),
         only: args.only.clone(),
-        // Whoever names the sizes wants to see all of them.
+        // With an explicit `-n`, show the result for every size.
         every_n: args.n.is_some() || default_every_n(a),
         threads: threads(args.threads),
         progress: Some(&progress),

@@ -1,4 +1,4 @@
-//! Pages to look at: what a command found, as one file that needs nothing but itself, and its pictures for papers and slides.
+//! The result of a command as a self-contained HTML page, and its pictures for papers and slides.
 //!
 //! ```text
 //!   counterexample, traces ──tell──► Run ─┐

@@ -1,8 +1,8 @@
-//! What `prove` says of a refuted condition: the counterexample, which part of the goal it breaks, whether the program takes that step,
-//! whether runs of few processes break the same, and what follows for whoever wrote the invariant.
+//! The report of `prove` on a refuted condition: the counterexample, which part of the goal it breaks, whether the program takes that step,
+//! whether runs of few processes show the same violation, and advice for the author of the invariant.
 //!
 //! A counterexample to induction is a state that satisfies the invariants; whether a run reaches it, the prover does not know. The checker
-//! knows for small n, and its answer tells an algorithm that is wrong from an invariant that says too little.
+//! knows for small n, and its answer distinguishes a wrong algorithm from an invariant that is too weak.
 
 use crate::registry::Entry;
 use crate::show::{program, table};

@@ -158,7 +158,7 @@ impl Registry {
         self.add::<P>(None, Box::new(crate::typed::Of::<P>::default()))
     }
 
-    /// Adds algorithms that nobody has compiled. The problems that they take over come first: [`Registry::with_problems`].
+    /// Adds algorithms that are not compiled. Add the problems that they inherit first: [`Registry::with_problems`].
     #[must_use]
     pub fn with_texts(mut self, texts: &'static [Text]) -> Self {
         for text in texts {

@@ -23,8 +23,8 @@ pub fn assumed(entry: &Entry) -> Vec<String> {
     a.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| s.name.clone()).collect()
 }
 
-/// Why a process of this algorithm must not come back after a crash, if it must not: in the rounds that it has missed it heard nobody, and
-/// what is assumed of every round did not hold there.
+/// Why a process of this algorithm must not restart after a crash, if it must not: its heard-of set is empty in the rounds that it missed,
+/// which violates the predicate assumed of every round.
 pub fn stays_away(entry: &Entry) -> Option<String> {
     let assumed = assumed(entry).into_iter().next()?;
     Some(format!("{} assumes `{assumed}` of every round, so a crashed process must not restart: it has missed rounds", entry.name))
@@ -65,7 +65,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     options.passes_on = passes_on(a);
     options.seed = args.seed.unwrap_or_else(|| u64::from(std::process::id()));
     if !assumed.is_empty() {
-        // Synchrony is assumed: nobody runs ahead of the clock.
+        // Synchrony is assumed: no process runs ahead of the clock.
         options.grace = Some(cluster.round_timeout);
     }
     // The first line comes with the first output: a process that fails to start says only why.

@@ -105,7 +105,7 @@ fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
     Ok(swarm)
 }
 
-/// Where synchrony is assumed nobody runs ahead of the clock.
+/// Where synchrony is assumed no process runs ahead of the clock.
 fn of_entry(swarm: &Swarm, entry: &Entry) -> Swarm {
     Swarm { synchronous: !assumed(entry).is_empty(), ..swarm.clone() }
 }

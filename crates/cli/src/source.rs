@@ -1,4 +1,4 @@
-//! Files in place of names: what is read, how its errors are shown, and what a file is called.
+//! Algorithms given as files instead of names: reading a file, showing its errors, and naming it in messages.
 
 use crate::args::Command;
 use crate::registry::{Place, Registry};

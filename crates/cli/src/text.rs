@@ -1,6 +1,7 @@
-//! Algorithms that are texts: those of a program, with everything that belongs to them, and those of files. One type runs them all.
+//! Algorithms read from source at run time: those embedded in a program, with their related data, and those in files. One type runs them
+//! all.
 //!
-//! A text of a program is read when somebody asks for it, so that no command waits for texts that it does not need.
+//! An embedded algorithm is parsed on first use, so that no command waits for algorithms that it does not need.
 
 use crate::Failure;
 use crate::typed::{Campaign, Of, Typed};

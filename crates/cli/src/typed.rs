@@ -1,4 +1,4 @@
-//! What needs the types of an algorithm: running and simulating it. All of this is compiled for each of them.
+//! Running and simulating, which need the types of an algorithm. This code is compiled once per algorithm.
 
 use crate::Failure;
 use heardof_core::Process;
@@ -28,7 +28,7 @@ pub trait Typed: Send + Sync {
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
     /// Simulates one run.
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
-    /// What the processes recorded of one instance of a simulated run, and who survived it.
+    /// The traces of one instance of a simulated run, and which processes survived.
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure>;
     /// Puts one process of it under load. Those that are compiled have a registration of their own for it: [`Benched`].
     fn load(&self, _: &Cluster, _: Pid, _: &ServeOptions, _: Load) -> Result<Measured, Failure> {

@@ -1,4 +1,4 @@
-//! A command line that cannot be read, in one line: the place, what was found, what was expected, and where help is.
+//! A usage error in one line: the argument, what was found, what was expected, and where to find help.
 //!
 //! `-n 5..2` is reported as ``-n 5..2: expected the smaller number first: 2..5; see `heardof check --help` ``.
 

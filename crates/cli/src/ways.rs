@@ -1,4 +1,4 @@
-//! The file that says what proved which condition: `algorithm │ condition │ way`, a line each.
+//! The file that records which strategy proved each condition: `algorithm │ condition │ way`, one per line.
 
 use crate::Failure;
 use crate::registry::Registry;

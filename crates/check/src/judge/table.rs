@@ -1,4 +1,4 @@
-//! Verdicts that were reached before, by what they depend on.
+//! A cache of verdicts, keyed by the data that they depend on.
 //!
 //! A verdict on a part of a formula depends on the first states, the round, the part, and the words of at most two processes. The first
 //! two change rarely, so they choose a page; the rest is a key of two numbers within it. Formulas that stay whole have a table of their
@@ -62,8 +62,8 @@ impl Verdicts {
         self.pages[page].insert(key, verdict);
     }
 
-    /// The verdict on a whole formula for processes with these words, whoever has which; to be followed by [`Verdicts::keep_whole`] if
-    /// it is not known.
+    /// The verdict on a whole formula for processes with these words, in any order; to be followed by [`Verdicts::keep_whole`] if it is not
+    /// known.
     pub fn whole(&mut self, spec: usize, phase: usize, words: &[u32]) -> Option<bool> {
         self.words.clear();
         self.words.extend_from_slice(words);

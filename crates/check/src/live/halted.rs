@@ -1,9 +1,9 @@
 //! States from which no good phase can come any more, because too many processes have halted.
 //!
-//! Who has halted hears nothing and is heard by nobody. So a predicate that counts everybody, as `ho.min_len() == ho.n()` does, can be
-//! satisfied only as long as nobody has. Whoever is left then waits in vain, unless those that halted pass on their outputs.
+//! A halted process neither receives nor sends. So a predicate that counts all processes, such as `ho.min_len() == ho.n()`, can hold only
+//! until the first one halts. The remaining processes then wait forever, unless the halted ones pass on their outputs.
 //!
-//! Worked example: everybody hears everybody, decides and halts. If one process decides a round before the other, the other never hears two.
+//! Worked example: a process that hears all processes decides and halts. If one of two decides a round earlier, the other never hears two.
 
 use super::{Phases, advance, all_hold};
 use crate::explore::{Explored, Halt};
@@ -15,8 +15,8 @@ use crate::step::Stepper;
 /// States looked at from one state on, before it is taken that a good phase comes.
 const LOOKED_AT: usize = 10_000;
 
-/// The states of `open`, which have not terminated, from which no good phase comes although somebody waits for it and somebody has halted;
-/// `last` is the round after which none is looked at.
+/// The states of `open`, which have not terminated, that admit no further good phase while one process waits and another has halted; `last`
+/// is the last round to explore.
 pub(super) fn left_waiting(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,

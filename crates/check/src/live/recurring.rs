@@ -1,7 +1,8 @@
-//! Good phases that come again and again, with others between them, where the text tells phases apart.
+//! Recurring good phases with other phases between them, for algorithms that depend on the phase number.
 //!
-//! No state comes again there, so that there are no cycles to look for. Instead runs are followed for some phases: each is a good one, or one in
-//! which as little is heard as the predicates admit. A termination that such runs put off for [`MANY`] good phases is taken never to come.
+//! No state of such an algorithm repeats, so there are no cycles to search for. Instead runs are followed for some phases: each phase is
+//! good, or delivers as few messages as the predicates admit. A run that has not terminated after [`MANY`] good phases counts as never
+//! terminating.
 //!
 //! Worked example: an algorithm that decides only in even phases. Two good phases in a row are always enough, and yet a good phase in every odd
 //! round, with silence between them, never decides.

@@ -1,8 +1,8 @@
-//! The judge that ships: what is demanded of an algorithm, at the sizes at which mistakes show.
+//! The default judge: checks the requirements of an algorithm at the sizes at which mistakes show.
 //!
-//! A mutant is killed by a property or by termination, never by an invariant or a stage of the ladder: those argue for one text, and
-//! another that meets the demands may need other arguments. Neither is it killed because no reachable state admits a good phase any
-//! more: then it has met the demands before.
+//! A mutant is killed by a property or by termination, never by an invariant or a stage of progress: those belong to the proof of one
+//! algorithm, and another correct algorithm may need different ones. Nor is it killed because no reachable state admits a good phase any
+//! more: then it has already met the requirements.
 //!
 //! Worked example: One-Third Rule that receives from more than n/2 processes violates the invariant `locked` at n = 4 and agreement at
 //! n = 7. It dies at 7.
@@ -18,7 +18,7 @@ use std::ops::RangeInclusive;
 /// States of one first configuration before a mutant is given up.
 const LIMIT: u64 = 2_000_000;
 
-/// Whether the state space stays small up to 9 processes: one round, nobody special, few inputs.
+/// Whether the state space stays small up to 9 processes: one round, no distinguished process, few inputs.
 fn is_small(a: &Algorithm) -> bool {
     a.rounds.len() == 1 && a.parameters == Sort::Unit && !a.input.any(&|sort| matches!(sort, Sort::Set(_)))
 }

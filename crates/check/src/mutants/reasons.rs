@@ -1,4 +1,4 @@
-//! Why a mutant that survives is no mistake: written down, and kept in step with what survives.
+//! Written reasons why surviving mutants are not mistakes, compared with the actual survivors.
 //!
 //! A text file for each algorithm, a line for each survivor: `<mutant id> = <reason>`. Lines that are empty or start with `#` are
 //! comments.

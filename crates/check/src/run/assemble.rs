@@ -10,7 +10,7 @@ use heardof_core::ir::{Algorithm, SpecKind};
 /// The report.
 pub(super) fn assemble(a: &Algorithm, facts: &Facts, sizes: &[Size], outcomes: Vec<Outcome>) -> Report {
     let mut report = Report::default();
-    // The systems of one row follow each other and differ in who is Byzantine.
+    // The systems of one row are consecutive and differ in which processes are Byzantine.
     let (mut next, mut unsaid) = (0, vec![]);
     while let Some(size) = sizes.get(next) {
         let start = next;

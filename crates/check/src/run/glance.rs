@@ -1,4 +1,4 @@
-//! A look at one size more, where the thresholds of the text leave least room: round by round, for as long as it takes little.
+//! Explores one extra size, at which the algorithm's thresholds are tightest: round by round, while that is cheap.
 
 use super::{Outcome, Shared, Task, Violation, cases};
 use crate::explore::Budget;
@@ -11,8 +11,8 @@ use std::sync::atomic::AtomicBool;
 /// Successors to generate on the way to one depth, over all first configurations.
 const GLANCE: u64 = 300_000;
 
-/// What `n` processes violate within few rounds, where `n` is the size with least room and above `looked_at`; and that size. What is too large is
-/// left out: nobody asked for it, and nothing is said of it.
+/// The size `n` above `looked_at` with the tightest thresholds, and its violations within a few rounds. An exploration that is too large is
+/// skipped silently, because the user did not request it.
 pub(super) fn glance(
     machine: &dyn Machine,
     text: &Interpreted,

@@ -1,7 +1,7 @@
-//! Terminations that take more phases than were explored, where the text tells phases apart.
+//! Termination that takes more phases than were explored, for algorithms that depend on the phase number.
 //!
-//! There no state comes again, so that "never" cannot be seen: a termination is given up after [`MANY`] good phases. First the run that shows the
-//! failure is followed for [`PATIENCE`] phases; if it terminates by then, so are the runs from all states.
+//! No state of such an algorithm repeats, so non-termination cannot be observed: the check gives up after [`MANY`] good phases. First the
+//! failing run is followed for [`PATIENCE`] phases; if it terminates by then, the runs from all states are followed as long.
 
 use super::{Shared, Size, Violation, Worker, too_large};
 use crate::explore::{Halt, Reach, explore};

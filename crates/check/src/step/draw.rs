@@ -4,7 +4,7 @@
 //! for each combination of what its processes may send, and `update` is run only with what leads to that.
 //!
 //! Worked example: with `if ctx.coin() { broadcast(()) } else { silent() }` and two processes a state has four situations; in the one in which
-//! only process 0 speaks, its coin is true in `update`, too.
+//! only process 0 sends, its coin is true in `update`, too.
 
 use super::Stepper;
 use crate::options::MOST_REQUESTS;

@@ -1,7 +1,7 @@
-//! The distinct outcomes of one process: what it may hear, and what becomes of it.
+//! The distinct outcomes of one process: its possible mailboxes, and the resulting states.
 //!
 //! Three tables, from coarse to fine: by situation (a look-up for each process of each state), by the messages addressed to the process
-//! (states that differ elsewhere share it), and by what is actually heard (heard-of sets that the text cannot tell apart share it).
+//! (states that differ elsewhere share it), and by what is actually heard (heard-of sets that the algorithm cannot distinguish share it).
 
 use super::{Draw, Draws, NOBODY, Situation, Stepper, Viewed, subsets};
 use crate::fault::Heard;
@@ -19,7 +19,7 @@ pub struct Choice {
     pub mask: u64,
     /// Of it the senders whose message is heard as it was sent.
     pub safe: u64,
-    /// The coin; `None` where nobody asks.
+    /// The coin; `None` if the algorithm does not read it.
     pub coin: Option<bool>,
     /// The numbers of the possible next local states, one for each way to forge, to break ties (and to toss, if the coin is `None`); or
     /// [`STUCK`].
@@ -176,7 +176,7 @@ impl Stepper<'_> {
     /// The next local states of `p` under any heard-of set.
     fn unrestricted(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Rc<Vec<u32>>, Stuck> {
         let apart = self.told_apart(s.round)?;
-        // Who is silent counts, too, where something may be made up.
+        // Silent senders count, too, if messages may be made up.
         let silent = if self.set.fault.is_benign() { 0 } else { s.incoming[p.index()].iter().filter(|m| **m == 0).count() as u32 };
         let sent: Vec<Heard> = s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
         let mut key = self.mailbox_key(p, s, local, &sent, None, apart);

@@ -1,4 +1,4 @@
-//! What the successors of a state depend on besides its local states: who is active, what everybody is sent, the kernel.
+//! What the successors of a state depend on besides its local states: the active processes, the messages sent, the kernel.
 //!
 //! Many states send the same messages. Each situation is worked out once and numbered, so that what follows from it can be looked up by
 //! its number; a state finds its situation by a row of its own, one word for what each process sends. Where coins or requests decide what
@@ -97,7 +97,7 @@ impl Stepper<'_> {
 
     /// What `p` sends in this local state, as a word: [`HALTED`], 2 + the number of what it sends to each, or [`SEVERAL`] of these.
     fn word(&mut self, p: Pid, round: usize, local: u32, apart: u64) -> Result<u32, Stuck> {
-        // What is sent may be addressed to `ctx.id()`, so nobody sends in another's name once the text asks for it.
+        // A message may be addressed to `ctx.id()`, so senders are not interchangeable if the algorithm reads the id.
         let named = self.set.facts.knows_itself() || apart >> p.index() & 1 == 1;
         let (table, local) = (round * (self.set.n + 1) + if named { p.index() } else { self.set.n }, local as usize);
         if let Some(word) = self.situations.words.get(table).and_then(|t| t.get(local)).filter(|word| **word > 0) {

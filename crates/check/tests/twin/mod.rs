@@ -1,4 +1,4 @@
-//! The dumb twin of the checker: every heard-of assignment of every state, one by one.
+//! The brute-force twin of the checker: every heard-of assignment of every state, one by one.
 //!
 //! No memory of outcomes, no renaming, no predicate taken apart, no table: a state is a list of values, a predicate is evaluated on
 //! complete assignments by [`Machine::holds`], and everything reachable is a `BTreeSet`. It is only good for n ≤ 3, and only good
@@ -26,7 +26,7 @@ pub struct World {
     pub first: Vec<Datum>,
     /// The round, or the round of the phase where rounds are forgotten.
     pub round: usize,
-    /// Whom everybody heard in every earlier round; everybody, where that is forgotten.
+    /// The processes that all processes heard in every earlier round; all processes if the kernel is not tracked.
     pub kernel: Vec<bool>,
 }
 
@@ -44,7 +44,7 @@ pub struct Twin<'a> {
     pub keeps_kernel: bool,
     /// Phases explored, where rounds have numbers.
     pub phases: usize,
-    /// Who does not follow the text.
+    /// The processes that do not follow the algorithm.
     pub byzantine: Vec<usize>,
 }
 
@@ -68,7 +68,7 @@ enum Hearing {
     Forged(Datum),
 }
 
-/// How one process may act in a round: whom it hears, its coin, and what may become of it, whatever is forged and however ties are broken.
+/// How one process may act in a round: its heard-of set, its coin, and its next states over all forgeries and tie-breaks.
 struct Act {
     mask: usize,
     safe: usize,

@@ -1,4 +1,4 @@
-//! Words of the command line as values. What is refused says what was expected, and how it looks.
+//! Parsers for command-line values. An error states what was expected, and in which form.
 
 use super::{Sizes, Values};
 use heardof_net::TransportKind;
@@ -76,7 +76,7 @@ fn time(text: &str) -> Option<Duration> {
     }
 }
 
-/// `2@50ms`: whom to kill, and how long after the start.
+/// `2@50ms`: the process to kill, and how long after the start.
 pub fn kill(text: &str) -> Result<(usize, Duration), String> {
     let parsed = text.split_once('@').and_then(|(id, at)| Some((process(id).ok()?, time(at)?)));
     parsed.ok_or_else(|| "expected PROCESS@TIME, such as 2@50ms".into())

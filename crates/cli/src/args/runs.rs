@@ -1,4 +1,4 @@
-//! The arguments of commands that run processes, or look at what was recorded of them.
+//! The arguments of commands that run processes or read their traces.
 
 use super::{Pictures, parse};
 use clap::Args as Arguments;

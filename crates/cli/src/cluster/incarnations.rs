@@ -17,9 +17,9 @@ use std::time::{Duration, Instant};
 
 /// Before each kill of a process that comes back there are at most so many round time-outs: a phase takes longer.
 const LONGEST_CALM: u32 = 1;
-/// Half of those who are killed are started again at once, the others after at most so many round time-outs.
+/// Half of the killed processes restart at once, the others after at most this many round time-outs.
 const LONGEST_PAUSE: u32 = 5;
-/// How long a process answers others after its decision, if nobody crashes.
+/// How long a process answers others after its decision, if no process crashes.
 const LINGER: &str = "500ms";
 /// The same where processes come back: they need the time to do so, seconds on a busy machine. Most end earlier, when all have finished.
 const LONG_LINGER: &str = "5s";
@@ -62,7 +62,7 @@ pub struct Kills {
 pub struct Lived {
     /// By process.
     pub processes: Vec<Process>,
-    /// Of those who were to come back.
+    /// The kills of processes that were to restart.
     pub kills: Kills,
     /// Some had to be killed for time had run out.
     pub timed_out: bool,
@@ -100,7 +100,7 @@ pub struct Lives<'a> {
     start: Instant,
     lives: Vec<Life>,
     lived: Lived,
-    /// Who is killed for good, and when.
+    /// The processes to kill permanently, and when.
     doomed: Vec<(usize, Duration)>,
     /// How many more are killed to come back, and when the next one is.
     left: u64,
@@ -112,7 +112,7 @@ pub struct Lives<'a> {
 }
 
 impl<'a> Lives<'a> {
-    /// Nobody runs yet. `file` is the cluster file.
+    /// Starts no process yet. `file` is the cluster file.
     pub fn new(plan: &'a Plan<'a>, file: &'a Path, start: Instant) -> Self {
         let n = plan.args.n;
         let (send, news) = channel();
@@ -161,7 +161,7 @@ impl<'a> Lives<'a> {
         Ok(())
     }
 
-    /// Kills and starts whoever is due; when the next one is.
+    /// Performs the kills and restarts that are due; returns when the next one is due.
     fn act(&mut self) -> Result<Duration, Failure> {
         let now = self.start.elapsed();
         let timeout = self.plan.args.timeout;
@@ -187,7 +187,7 @@ impl<'a> Lives<'a> {
         Ok(self.doomed.iter().map(|(_, at)| *at).chain(again).chain(self.next).fold(timeout, Duration::min))
     }
 
-    /// Kills somebody who has been in his rounds and is undecided, if it is time to.
+    /// If a kill is due, kills an undecided process that has entered a round.
     fn strike(&mut self, now: Duration) {
         let hit =
             |id: &usize| self.lives[*id].child.is_some() && self.lives[*id].struck.is_none() && self.lived.processes[*id].is_undecided();

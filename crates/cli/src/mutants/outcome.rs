@@ -1,7 +1,7 @@
-//! What check and prover say of a mutant together.
+//! The combined verdict of checker and prover on a mutant.
 //!
 //! Worked example: One-Third Rule with `>=` for the first `>` survives n = 1..9, and all its conditions are proved: it meets the
-//! specification at every n, and nobody has to write down why. Were it killed at some n as well, one of the two would be wrong.
+//! specification at every n, and needs no written reason. Were it killed at some n as well, one of the two would be wrong.
 
 use super::prover::Proved;
 use heardof_check::mutants::{Matrix, Reasons, Row};

@@ -4,8 +4,8 @@
 //! was found of a condition holds of the same condition of another mutant (`heardof_prove::canonical`), and most mutants share most
 //! conditions with the original; so the original goes first.
 //!
-//! A refuted condition does not make a mutant wrong: the specification argues for one text, and another that meets the demands may need
-//! other invariants. Only *proved*, all conditions of it, says something of the mutant itself.
+//! A refuted condition does not make a mutant wrong: the invariants were written for the original, and another correct algorithm may need
+//! different ones. Only a proof of all conditions is a verdict on the mutant itself.
 
 use heardof_check::mutants::Mutant;
 use heardof_core::ir::Algorithm;

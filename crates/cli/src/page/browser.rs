@@ -12,7 +12,7 @@ const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "c
 
 /// Says on the standard error of the process, which the harness does not keep to itself, that nothing was tested.
 fn not_tested() {
-    // Nobody to tell is no reason to fail.
+    // A closed stderr is no reason to fail.
     let _ = writeln!(std::io::stderr(), "NOT TESTED: pages in a browser: there is no Chromium; `apt-get install chromium` installs one");
 }
 

@@ -1,4 +1,4 @@
-//! What stands on the line of a process: what a round changed, or how it ended.
+//! The labels on the line of a process: what a round changed, or how the process ended.
 
 use super::story::{End, Run, State, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};

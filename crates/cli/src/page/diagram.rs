@@ -1,4 +1,4 @@
-//! The space-time diagram of a run: a line for each process, a column for each round, and below it who heard whom.
+//! The space-time diagram of a run: a line for each process, a column for each round, and below it the heard-of sets.
 //!
 //! ```text
 //!         round 0          round 1
@@ -9,14 +9,14 @@
 //!          1 □ ■            1 ■ ■
 //! ```
 //!
-//! What does not fit beside each other goes on below, as music does.
+//! Rounds that do not fit in one row continue in the next.
 
 use super::card::{Card, Cards};
 use super::story::{Message, Run, Step};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use std::fmt::Write as _;
 
-/// Of more processes no lines are drawn, only who heard whom.
+/// With more processes no lines are drawn, only the heard-of sets.
 pub const MOST_PROCESSES: usize = 16;
 
 /// How wide a row of rounds may become, in pixels.
@@ -322,7 +322,7 @@ impl Artist<'_> {
         }
     }
 
-    /// Who hears whom: a row for each process that executes the round, a column for each sender.
+    /// The heard-of sets: a row for each process that executes the round, a column for each sender.
     fn squares(&self, out: &mut Drawing, frame: &Frame, x: f64, steps: &[Step]) {
         let (top, cell) = (frame.squares, frame.cell);
         let mut kinds = [("cell", String::new()), ("cell h", String::new()), ("cell f", String::new()), ("cell x", String::new())];

@@ -1,4 +1,4 @@
-//! Runs made up to be looked at: what an algorithm does while much fails, and when nothing does.
+//! Example runs for pictures: an algorithm under many faults, and under none.
 
 use super::story::Run;
 use super::tell::{Given, Part, Teller, asks, texts};
@@ -29,7 +29,7 @@ pub struct Start {
     pub inputs: Vec<Datum>,
 }
 
-/// A round as the adversary has it: whom each process hears, and what it hears instead of what was sent.
+/// The adversary's choices for a round: the heard-of set of each process, and the forged messages that it receives.
 struct Heard {
     heard: Vec<Set<Pid>>,
     forged: Vec<Map<Pid, Datum>>,
@@ -48,13 +48,13 @@ struct Play<'a> {
     chance: Chance,
 }
 
-/// Whether everybody has to decide some time.
+/// Whether every process has to decide eventually.
 pub fn terminates(a: &Algorithm) -> bool {
     a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
 }
 
-/// A run that begins with `bad` rounds in which as much fails as the predicates of every round allow; in the others nothing does. It ends when everybody has
-/// decided.
+/// A run that begins with `bad` rounds with as many faults as the predicates of every round allow; later rounds have none. It ends when all
+/// processes have decided.
 pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Result<Run, Stuck> {
     let (n, parameters) = (start.inputs.len(), &start.parameters);
     let mut teller = Teller::new(machine, n, parameters, vec![None; n]);
@@ -97,7 +97,7 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
 }
 
 impl Play<'_> {
-    /// Who follows the text and has not halted.
+    /// The processes that are neither Byzantine nor halted.
     fn active(&self, states: &[Option<Datum>]) -> Result<Set<Pid>, Stuck> {
         let mut active = Set::new();
         for (p, state) in Pid::all(self.n).zip(states) {
@@ -123,7 +123,7 @@ impl Play<'_> {
             kernel: self.kernel.clone(),
             byzantine: byzantine.clone(),
         };
-        // In the end everybody hears everybody, or everybody whom nobody has missed.
+        // The last draws let every process hear all processes, or all those that no process has missed.
         let draws = if is_bad { DRAWS } else { 0 };
         for draw in 0..draws + 2 {
             let (loss, crashed) = if draw < draws { (300, draw % 2 == 1) } else { (0, draw > draws) };

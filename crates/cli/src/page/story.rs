@@ -6,7 +6,7 @@
 //!   p1  start ────────► step ─────────────► step ── end
 //! ```
 //!
-//! States are texts, one for each field, so that nothing here knows the types of an algorithm.
+//! States are strings, one for each field, so that nothing here knows the types of an algorithm.
 
 /// A run with what is said about it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -117,7 +117,7 @@ pub struct Step {
 /// A message to a process.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Message {
-    /// Who sent it.
+    /// The sender.
     pub from: usize,
     /// What arrived.
     pub text: String,
@@ -156,7 +156,7 @@ impl Run {
         outputs.map(|(f, value)| (f, value.as_str())).find(|(f, value)| is_there(*f, value)).map(|(_, value)| brief(value))
     }
 
-    /// Everything that somebody decides or is told, in the order in which it comes up: each has a colour.
+    /// Every value that a process decides or learns from a peer, in order of appearance: each has a colour.
     pub fn decisions(&self) -> Vec<&str> {
         let starts = self.processes.iter().map(|process| &process.start).enumerate();
         let steps = self.rounds.iter().flat_map(|round| round.steps.iter().map(|step| &step.after).enumerate());

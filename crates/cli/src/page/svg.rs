@@ -6,7 +6,7 @@ use std::fmt::{Arguments, Write};
 pub type Colour = (&'static str, &'static str, &'static str);
 
 /// The palette. What is written or drawn in `ink`, `dim` and the colours after them can be read on `paper` and on `band`, and `on` on every
-/// `d..`: these are the decisions, told apart by whoever does not see all colours, too.
+/// `d..`: these are the colours of decisions, which colour-blind readers can distinguish, too.
 pub const PALETTE: [Colour; 17] = [
     ("paper", "#ffffff", "#12161b"),
     ("band", "#f2f5f8", "#1b2128"),

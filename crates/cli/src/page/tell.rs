@@ -1,7 +1,7 @@
-//! From what was recorded of a run to what a page shows: the compiled algorithm goes through it again, round by round.
+//! Turns a recorded run into the data of a page: the compiled algorithm replays it round by round.
 //!
-//! Counterexamples of the checker and traces of real or simulated processes say whom each process heard. What was sent, what was sent and
-//! not heard, and every state follow from that.
+//! Counterexamples of the checker and traces of real or simulated processes contain the heard-of sets. The messages sent, the messages
+//! lost, and every state follow from them.
 
 use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
@@ -67,7 +67,7 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
     Ok(teller.run)
 }
 
-/// The run of these traces, which can be replayed. Whoever has none took no step; `alive` are those that were not killed.
+/// The run of these traces, which can be replayed. A process without a trace took no step; `alive` are those that were not killed.
 pub fn traces(machine: &dyn Machine, traces: &[Trace], alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
     let Some(first) = traces.first() else { return Ok(Run::default()) };
     let (a, n) = (machine.algorithm(), first.header.n);
@@ -137,7 +137,7 @@ pub(super) fn texts(state: Option<&Datum>) -> State {
     }
 }
 
-/// Whether the rounds ask who the coordinator is.
+/// Whether the rounds read the coordinator.
 fn led(a: &Algorithm) -> bool {
     asks(a, &["coordinator", "is_coordinator"])
 }
@@ -185,7 +185,7 @@ impl<'a> Teller<'a> {
         let one = |q: Pid| {
             let mine = &given[q.index()];
             match &self.states[q.index()] {
-                // Who did not finish the round has sent for certain only where it was heard.
+                // A process that did not finish the round is known to have sent only the messages that were heard.
                 Some(state) if (mine.part == Part::Acts || heard.contains(&q)) && !self.machine.halted(state)? => {
                     self.machine.send(k, state, &self.moment(q, number, mine.coin, mine.request.as_ref())?).map(Some)
                 }

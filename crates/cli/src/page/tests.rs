@@ -89,7 +89,7 @@ fn many_processes_are_squares_only() {
     run.rounds[0].steps.resize(n, step);
     let text = page(vec![run]).text();
     assert!(!text.contains("<path class=\"h to") && text.contains("drawn for up to 16 processes"));
-    // Of those who hear: p0 hears two, the others one each.
+    // By receiver: p0 hears two, the others one each.
     let heard = text.split("<path class=\"cell h\" d=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("squares");
     assert_eq!(heard.matches('M').count(), n + 1);
 }

@@ -1,4 +1,4 @@
-//! `prove --html`: one page of all conditions with their formulas, verdicts and proofs in words. It needs nothing but itself.
+//! `prove --html`: one self-contained page of all conditions with their formulas, verdicts and proofs in words.
 
 use super::Judged;
 use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};

@@ -1,4 +1,4 @@
-//! `prove --infer`: invariants from the text, and the safety properties from these invariants.
+//! `prove --infer`: infers invariants from the algorithm, and proves the safety properties from them.
 
 use super::{entries, means, solver, word};
 use crate::args;

@@ -1,9 +1,9 @@
-//! `prove --solver both`: what a second solver says of the proofs that z3 led to.
+//! `prove --solver both`: a second solver confirms the proofs found with z3.
 //!
-//! A search takes hundreds of questions, and another solver may be too slow for one of them without doubting any answer. So it is asked
-//! about what was found: the independent checker derives every step of each proof again from the condition, and cvc5 confirms each
-//! counting lemma, and that the ground formulas have no model. Where z3 had used its own quantifiers there is nothing to check; such a
-//! condition cvc5 has to prove by itself. Reasons: docs/reasons/prover.md.
+//! A search takes hundreds of queries, and another solver may be too slow for one of them without disputing any answer. So it checks only
+//! the result: the independent checker derives every step of each proof again from the condition, and cvc5 confirms each counting lemma,
+//! and that the ground formulas have no model. Where z3 used its own quantifiers there are no steps to check, and cvc5 has to prove the
+//! condition by itself. Reasons: docs/reasons/prover.md.
 
 use super::{means, word};
 use crate::Failure;

@@ -1,4 +1,4 @@
-//! Numbers of processes one by one: whether everybody decides, and what a round costs as there are more.
+//! Results for each number of processes: whether all processes decide, and how the cost of a round grows.
 
 use crate::Failure;
 use crate::args::Sizes;

@@ -197,7 +197,7 @@ fn asked(name: &str, of: &Expr, args: &[Expr], role: Role, out: &mut Vec<Change>
             }
         }
         ("coordinator", []) => {
-            // Everybody its own coordinator: only a context knows `id`.
+            // Every process is its own coordinator: only a context has `id`.
             if let ExprNode::Var(ctx) = &of.node {
                 out.push(change("coordinator", "to id", "every process acts as the coordinator", ask(ctx, "id", vec![])));
             }

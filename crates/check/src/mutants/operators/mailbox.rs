@@ -1,4 +1,4 @@
-//! What a mailbox is asked.
+//! Mutations of mailbox queries.
 
 use super::{Change, Scope, ask, boxed, change};
 use heardof_core::ir::{Expr, ExprNode, Lambda, Pat};

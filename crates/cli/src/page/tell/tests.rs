@@ -14,7 +14,7 @@ fn native<P: Described>() -> Native<P> {
 }
 
 /// Everything that is wrong with `P` for so many processes: what, and the run that shows it. Its states are those that the checker found, and
-/// whoever is shown as heard was heard.
+/// every message shown as heard was heard.
 pub fn wrong<P: Described>(n: usize) -> Vec<(String, Run)> {
     let machine = native::<P>();
     let options = Options { n: Some(n..=n), liveness: false, ..Options::default() };
@@ -103,7 +103,7 @@ fn the_book_shows_counterexamples_as_they_are_drawn() {
     }
 }
 
-/// A trace of process `id` of three: whom it heard in each round.
+/// A trace of process `id` of three: its heard-of set in each round.
 fn trace(id: usize, parameters: &str, input: &str, heard: &[&[usize]]) -> Trace {
     let record = |(round, heard): (usize, &&[usize])| RoundRecord {
         round,
@@ -138,7 +138,7 @@ fn traces_say_who_crashed_who_came_back_and_who_was_told() {
     assert_eq!(second.steps[1].heard.len(), 3, "p2 was heard before it crashed");
     assert_eq!(run.heard(), 5 + 1 + 2 + 3);
 
-    // Whoever has no trace took no step, and one that is only behind has not crashed.
+    // A process without a trace took no step, and one that is only behind has not crashed.
     let run = super::traces(&native::<OneThirdRule<u64>>(), &traces[..2], &|_| true);
     assert!(run.is_ok_and(|run| run.processes[2].end == Some((0, End::Crashed)) && run.processes[2].start.is_empty()));
     let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &|_| true);
