@@ -104,7 +104,8 @@ pub struct Explain {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
-    heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\nA check covers only the sizes that it reports: it is not a proof.\n\n\
+    heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\n\
+    A check covers only the sizes that it reports: it is not a proof.\n\n\
     Exit codes: 0 holds for these n; 1 violated, and the violation is shown; 2 usage or environment"
 )]
 pub struct Check {
@@ -163,7 +164,8 @@ pub struct Check {
 #[command(
     after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  heardof prove last_voting --only anchored --certificates proofs\n  \
     heardof prove one_third_rule --infer\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
-    A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
+    A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. \
+    The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
     With --infer, liveness is skipped.\n\n\
     Exit codes: 0 all proved; 1 a condition is refuted (the counterexample is explained) or vacuous, or a safety property is not proved \
     from the inferred invariants; 2 usage or environment; 3 a condition is unknown or not covered"

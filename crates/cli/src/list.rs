@@ -125,7 +125,8 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
     print!("{}", table(&rows));
     print!("\n{}", table(&transferred(&shown)));
     println!(
-        "\nA property that transfers holds in the running system if it holds in lock-step and the predicates of every round hold; see `explain`."
+        "\nA property that transfers holds in the running system if it holds in lock-step \
+         and the predicates of every round hold; see `explain`."
     );
     println!("Checked for small n by `check`, proved for all n by `prove`.");
     for (name, why) in shown.iter().filter_map(|e| Some((&e.name, registry.gap(&e.name)?))) {

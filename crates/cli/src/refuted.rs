@@ -197,7 +197,8 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
             format!("the previous stage, the invariants and the predicate do not suffice for `{about}`: strengthen one. {stronger}")
         }
         ConditionKind::Inductive | ConditionKind::Initial => format!(
-            "this state satisfies the invariants, but no run is known to reach it: strengthen the invariants so that they exclude it. {stronger}"
+            "this state satisfies the invariants, but no run is known to reach it: \
+             strengthen the invariants so that they exclude it. {stronger}"
         ),
     }
 }

@@ -128,7 +128,8 @@ pub struct Certificates {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n\n\
-    Exit codes: 0 every state agrees; 1 a mismatch, and it is shown; 2 usage or environment: a trace is damaged, or belongs to another run or algorithm"
+    Exit codes: 0 every state agrees; 1 a mismatch, and it is shown; \
+    2 usage or environment: a trace is damaged, or belongs to another run or algorithm"
 )]
 pub struct Replay {
     /// The traces of all processes of one run, and the source file (*.rs) of the algorithm unless it is built into this program
