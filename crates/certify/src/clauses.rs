@@ -156,7 +156,7 @@ impl Clauses {
     /// Enters a definition under the next name; one with quantifiers is described by clauses, both ways, an image also by its size.
     fn define(&mut self, binders: Vec<Term>, body: Term) -> Result<Rc<str>, String> {
         if body.has_foreign() {
-            return Err("a comprehension speaks of a universally quantified set or truth value".into());
+            return Err("a comprehension depends on a universally quantified set or truth value".into());
         }
         let mut sorts: Vec<Term> = binders.iter().map(|b| b.list[0].clone()).collect();
         let element = sorts.split_off(sorts.len() - 1);

@@ -34,7 +34,7 @@ impl Expected {
     /// Whether a symbol of the condition has the sorts that it has there. Others are nobody's, and nothing is assumed of them.
     pub(crate) fn symbol(&self, name: &str, found: &Names) -> Result<(), String> {
         let same = self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
-        if same { Ok(()) } else { Err(format!("`{name}` has other sorts in the condition")) }
+        if same { Ok(()) } else { Err(format!("`{name}` has different sorts in the condition")) }
     }
     /// Whether the condition assumes it under this name.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {

@@ -99,7 +99,7 @@ pub fn check(certificate: &str, solver: &dyn Solver) -> Result<Accepted, Rejecte
 /// # Errors
 /// The first reason not to believe it.
 pub fn check_condition(certificate: &str, condition: &str, solver: &dyn Solver) -> Result<Accepted, Rejected> {
-    let condition = Checker::new(None).read(condition).map_err(|r| Rejected { line: 0, why: format!("of the condition itself, {r}") })?;
+    let condition = Checker::new(None).read(condition).map_err(|r| Rejected { line: 0, why: format!("in the condition itself, {r}") })?;
     Checker::new(Some(Expected::new(condition))).read(certificate)?.conclude(solver)
 }
 
@@ -197,7 +197,7 @@ impl Checker {
             {
                 self.counting(line, (sets, bound), [exact, guards, witness, context].map(|t| &t.list[..]))?
             }
-            _ => return Err(format!("`{}` has other parts", text.head)),
+            _ => return Err(format!("`{}` has the wrong arguments", text.head)),
         };
         if formula.has(ANY) {
             return Err(UNKNOWN.into());
@@ -217,7 +217,7 @@ impl Checker {
     }
 
     fn instance(&mut self, number: &Term, terms: &Term) -> Result<Term, String> {
-        let number = number.int().and_then(|k| usize::try_from(k).ok()).ok_or("a clause has a number")?;
+        let number = number.int().and_then(|k| usize::try_from(k).ok()).ok_or("expected a clause number")?;
         let at = terms.items().iter().map(|t| self.clauses.names.read(t, &mut Vec::new())).collect::<Result<Vec<Term>, String>>()?;
         self.clauses.instance(number, &at)
     }
@@ -226,7 +226,7 @@ impl Checker {
     fn trivial(&mut self, set: &Term, element: Option<&Term>) -> Result<Term, String> {
         let set = self.clauses.names.read(set, &mut Vec::new())?;
         let sort = self.clauses.names.sort(&set);
-        let sort = sorts::element(&sort).ok_or("a set is missing")?;
+        let sort = sorts::element(&sort).ok_or("expected a set")?;
         let card = raw("card", vec![set.clone()]);
         let (lower, upper) = match element {
             None => (make("<=", vec![int(0), card.clone()]), make("<=", vec![card, word("n")])),
@@ -253,11 +253,11 @@ impl Checker {
         }
         let sort = weighted.first().map_or(word("Process"), |(_, set)| self.clauses.names.sort(set));
         if weighted.iter().any(|(_, set)| self.clauses.names.sort(set) != sort) {
-            return Err("sets of one sort are counted".into());
+            return Err("the counted sets must have the same sort".into());
         }
         let sort = sorts::element(&sort).cloned().unwrap_or(sort);
         if !sort.is("Process") && (!bound.is("0") || witness.is_empty()) {
-            return Err("of values no number is known: the bound is 0, and there is a witness".into());
+            return Err("the number of values is unknown: a lemma on values needs the bound 0 and a witness".into());
         }
         let (exact, mut guards) = (self.all_closed(exact, &sort.head)?, self.all_closed(guards, "Bool")?);
         let mut sum: Vec<Term> = weighted.iter().map(|(a, set)| make("*", vec![a.clone(), make("card", vec![set.clone()])])).collect();
@@ -284,7 +284,7 @@ impl Checker {
                 found.extend(exact.iter().map(|e| not(make("=", vec![e.clone(), word(&name.head)]))));
                 formula.push(junction(true, found));
             }
-            _ => return Err("a lemma has guards and context, or one witness".into()),
+            _ => return Err("a lemma must have either guards and context, or one witness".into()),
         }
         self.accepted.lemmas += 1;
         Ok(junction(false, formula))
@@ -312,11 +312,11 @@ impl Checker {
         for (line, doubt) in questions {
             match answers.next() {
                 Some("unsat") => {}
-                other => return Err(Rejected { line, why: format!("{doubt}: the solver says {}", other.unwrap_or("nothing")) }),
+                other => return Err(Rejected { line, why: format!("{doubt}: the solver answered {}", other.unwrap_or("nothing")) }),
             }
         }
         if let Some(more) = answers.next() {
-            return Err(Rejected { line: 0, why: format!("the solver says more than it was asked: {more}") });
+            return Err(Rejected { line: 0, why: format!("the solver gave more answers than there were queries: {more}") });
         }
         self.accepted.assumptions = self.assumptions.len();
         self.accepted.clauses = self.clauses.list.len();
@@ -327,4 +327,4 @@ impl Checker {
 
 /// The arbitrary element of lemmas without witness. It is declared before the first step: no assumption, no definition knows it.
 const ANY: &str = "any";
-const UNKNOWN: &str = "`any` is known in contexts only";
+const UNKNOWN: &str = "`any` may occur only in the context of a lemma";

@@ -83,7 +83,7 @@ impl Names {
         let [of] = &text.list[..] else { return Err("`(variable Sort)` is missing".into()) };
         let (name, of) = (Rc::from(format!("?{}", text.head)), sort(of)?);
         if scope.contains(&name) || self.symbols.contains_key(&text.head) || text.head.contains(':') {
-            return Err(format!("`{}` has a meaning already", text.head));
+            return Err(format!("`{}` is already in use or reserved", text.head));
         }
         if *self.variables.entry(Rc::clone(&name)).or_insert(of.clone()) != of {
             return Err(format!("`{}` has another sort elsewhere", text.head));
@@ -115,7 +115,7 @@ impl Names {
             return Ok(word(&variable));
         }
         let list = text.list.iter().map(|t| self.read(t, scope)).collect::<Result<Vec<Term>, String>>()?;
-        if self.well_sorted(head, &list) { Ok(make(head, list)) } else { Err(format!("`{head}` is not known, or the sorts do not fit")) }
+        if self.well_sorted(head, &list) { Ok(make(head, list)) } else { Err(format!("`{head}` is not known, or the sorts do not match")) }
     }
     fn well_sorted(&self, head: &str, list: &[Term]) -> bool {
         let sorts: Vec<Term> = list.iter().map(|t| self.sort(t)).collect();

@@ -60,7 +60,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<(usize, Term)>, (usize, String)> {
         while let Some(first) = rest.chars().next().filter(|&c| c != ';') {
             let length = match first {
                 '(' | ')' => 1,
-                '"' => closing_quote(rest).ok_or((number, "a text without end".to_string()))?,
+                '"' => closing_quote(rest).ok_or((number, "unterminated string".to_string()))?,
                 _ => rest.find(|c: char| c.is_whitespace() || "();\"".contains(c)).unwrap_or(rest.len()),
             };
             if first == '(' {

@@ -117,7 +117,7 @@ fn a_certificate_assumes_what_its_condition_does_or_pieces_of_it() {
         (right.replace("(assume \"so\"", "(declare more () Bool) (assume \"so\""), "does not belong here"),
         (right.replace("(declare k", "(declare more () Bool) (declare k"), ""),
         (right.replace("\"choice\"", "\"chance\""), "a certificate of `chance`, not of `choice`"),
-        (right.replace("x (Process) Value", "x (Process) Int"), "`x` has other sorts in the condition"),
+        (right.replace("x (Process) Value", "x (Process) Int"), "`x` has different sorts in the condition"),
         (right.replace("(not (c v0))", "(c v0)"), "does not assume this"),
         (right.replace("(not (= (x k) 1))", "(not (= (x k) 2))"), "does not assume this"),
         (right.replace("(c k)", "false"), "does not assume this"),
@@ -171,16 +171,16 @@ fn rejects(z3: &SolverProgram, name: &str, from: &str, to: &str, line: usize, wh
 fn what_is_malformed_is_rejected() {
     let Some([z3, _]) = solvers(20) else { return };
     for (from, to, line, why) in [
-        ("(certificate 1)\n", "(certificate 2)\n", 2, "other parts"),
+        ("(certificate 1)\n", "(certificate 2)\n", 2, "wrong arguments"),
         ("(certificate 1)\n", "\n", 3, "does not belong here"),
         ("(condition \"two majorities\")", "", 4, "does not belong here"),
         ("(instance 0 ())", "(declare D () Bool)", 8, "does not belong here"),
         ("(instance 1 ())", "(assume \"more\" false)", 9, "does not belong here"),
         ("(instance 1 ())", "(axiom false)", 9, "is not known"),
-        ("(instance 1 ())", "(instance 1)", 9, "other parts"),
-        ("(instance 1 ())", "(instance one ())", 9, "a clause has a number"),
+        ("(instance 1 ())", "(instance 1)", 9, "wrong arguments"),
+        ("(instance 1 ())", "(instance one ())", 9, "expected a clause number"),
         ("(instance 1 ())", "(instance 3 ())", 9, "there is no clause 3"),
-        ("(instance 1 ())", "(instance -1 ())", 9, "a clause has a number"),
+        ("(instance 1 ())", "(instance -1 ())", 9, "expected a clause number"),
         ("(instance 1 ())", "(instance 1 (n))", 9, "clause 1 takes ()"),
         ("(instance 1 ())", "(instance 2 (n))", 9, "clause 2 takes (Process)"),
         ("(instance 1 ())", "(instance 1 ()", 9, "parentheses do not match"),
@@ -190,14 +190,14 @@ fn what_is_malformed_is_rejected() {
         ("(declare B () (Set Process))", "(declare sk0 () (Set Process))", 5, "may be called `sk0`"),
         ("(declare B () (Set Process))", "(declare and () (Set Process))", 5, "may be called `and`"),
         ("(declare B () (Set Process))", "(declare B () (Set Bool))", 5, "not a sort"),
-        ("(declare B () (Set Process))", "(declare B () Bool)", 6, "sorts do not fit"),
+        ("(declare B () (Set Process))", "(declare B () Bool)", 6, "sorts do not match"),
         ("(in v0 B)", "(in v1 B)", 7, "`v1` is not known"),
-        ("(in v0 B)", "(in n B)", 7, "sorts do not fit"),
-        ("(in v0 B)", "(forall ((v0 Process)) (in v0 B))", 7, "has a meaning already"),
-        ("(in v0 B)", "(exists ((v9 Process) (v9 Value)) (in v9 B))", 7, "has a meaning already"),
+        ("(in v0 B)", "(in n B)", 7, "sorts do not match"),
+        ("(in v0 B)", "(forall ((v0 Process)) (in v0 B))", 7, "already in use"),
+        ("(in v0 B)", "(exists ((v9 Process) (v9 Value)) (in v9 B))", 7, "already in use"),
         ("(card B)", "(card (set (v9 Bool) v9))", 6, "not a sort"),
         ("\"large\" (and", "\"large\" (xor", 6, "`xor` is not known"),
-        ("\"large\"", "\"large", 6, "a text without end"),
+        ("\"large\"", "\"large", 6, "unterminated string"),
     ] {
         rejects(&z3, "majorities.cert", from, to, line, why);
     }
@@ -209,10 +209,10 @@ fn a_definition_says_nothing_and_comes_before_the_steps() {
     let define = "(define ((v0 Process)) (set (v1 Process) (= v0 v1)))";
     for (from, to, line, why) in [
         (define, "", 11, "`C0` is not known"),
-        (define, "(define () (set (v1 Process) (= any v1)))", 8, "known in contexts only"),
+        (define, "(define () (set (v1 Process) (= any v1)))", 8, "only in the context"),
         (define, "(define () (set (v1 Process) (= v0 v1)))", 8, "`v0` is not known"),
-        (define, "(define () c)", 8, "sorts do not fit"),
-        (define, "(define ((v1 Process)) (set (v1 Process) true))", 8, "has a meaning already"),
+        (define, "(define () c)", 8, "sorts do not match"),
+        (define, "(define ((v1 Process)) (set (v1 Process) true))", 8, "already in use"),
         ("(assume \"two\"", "(define () (set (v1 Process) true)) (assume \"two\"", 6, "does not belong here"),
         ("(instance 1 ())", "(define () (set (v1 Process) true)) (instance 1 ())", 10, "does not belong here"),
     ] {
@@ -239,17 +239,17 @@ fn a_wrong_lemma_is_rejected() {
         ("majorities.cert", "((1 A) (1 B)) 1", "((1 A) (2 B)) 1", 10, "an element may exceed the bound"),
         ("majorities.cert", "((1 A) (1 B)) 1", "((1 A) (1 B)) 2", 0, "the steps do not suffice"),
         ("majorities.cert", "((1 A) (1 B)) 1", "((1 A) (1 B)) one", 10, "not an integer"),
-        ("majorities.cert", "(exact)", "(exact any)", 10, "known in contexts only"),
-        ("majorities.cert", "(guards)", "(guards (in any A))", 10, "known in contexts only"),
+        ("majorities.cert", "(exact)", "(exact any)", 10, "only in the context"),
+        ("majorities.cert", "(guards)", "(guards (in any A))", 10, "only in the context"),
         ("majorities.cert", "(witness)", "(witness w)", 10, "or one witness"),
-        ("majorities.cert", "(exact)", "(near)", 10, "other parts"),
+        ("majorities.cert", "(exact)", "(near)", 10, "wrong arguments"),
         ("congruence.cert", "(guards (not (= (d sk0) (d sk1))))", "(guards)", 11, "an element may exceed the bound"),
         ("exact.cert", "(exact c)", "(exact)", 0, "the steps do not suffice"),
         ("witness.cert", "(instance 0 ())\n", "(instance 2 (w))\n", 8, "`w` is not known"),
         ("values.cert", "(exact w)", "(exact)", 0, "the steps do not suffice"),
-        ("values.cert", "(-1 B)) 0 (exact)", "(-1 B)) 1 (exact)", 9, "the bound is 0"),
-        ("values.cert", "(witness w)", "(witness)", 9, "there is a witness"),
-        ("values.cert", "(declare B () (Set Value))", "(declare B () (Set Process))", 7, "sorts do not fit"),
+        ("values.cert", "(-1 B)) 0 (exact)", "(-1 B)) 1 (exact)", 9, "needs the bound 0"),
+        ("values.cert", "(witness w)", "(witness)", 9, "and a witness"),
+        ("values.cert", "(declare B () (Set Value))", "(declare B () (Set Process))", 7, "sorts do not match"),
         ("image.cert", "(= (x v1) v0)", "(< (x v1) v0)", 8, "there is no clause 3"),
         ("image.cert", "(= (x v1) v0)", "(= (+ (x v1) v0) v0)", 8, "there is no clause 3"),
         ("witness.cert", "(witness w)", "(witness any)", 10, "may be called `any`"),
@@ -269,7 +269,7 @@ fn the_arbitrary_element_is_no_known_element() {
                 (assume \"\" (forall ((v0 Process)) (not (in v0 (A v0)))))\n(assume \"\" (forall ((v1 Process)) (<= 1 (card (A v1)))))\n";
     let steps = |e: &str| format!("(instance 1 ({e}))\n(counting ((1 (A {e}))) 0 (exact) (guards) (witness) (context (0 (any))))\n");
     let rejected = check(&format!("{head}{}", steps("any")), &z3).expect_err("any is instantiated");
-    assert_eq!((rejected.line, rejected.why.as_str()), (7, "`any` is known in contexts only"));
+    assert_eq!((rejected.line, rejected.why.as_str()), (7, "`any` may occur only in the context of a lemma"));
     let rejected = check(&format!("{head}{}", steps("someone")), &z3).expect_err("another element may be in someone's set");
     assert_eq!(rejected.line, 8, "{rejected}");
 }

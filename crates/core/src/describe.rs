@@ -40,7 +40,7 @@ impl From<Source> for Passage {
 }
 
 /// The text of `impl Process`; `#[process]` implements it.
-#[diagnostic::on_unimplemented(message = "the text of `impl Process for {Self}` is not known", note = "write `#[process]` above it")]
+#[diagnostic::on_unimplemented(message = "the tools cannot read `impl Process for {Self}`", note = "write `#[process]` above it")]
 pub trait ProcessText {
     /// `init`, `coordinator`, `halted`, `faults`, as far as they are written.
     fn source() -> Source;
@@ -54,7 +54,7 @@ pub trait ProcessText {
 
 /// The text of `impl Round<P>`; `#[round]` implements it.
 #[diagnostic::on_unimplemented(
-    message = "the text of `impl Round<{P}> for {Self}` is not known",
+    message = "the tools cannot read `impl Round<{P}> for {Self}`",
     note = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the subset"
 )]
 pub trait RoundText<P> {
@@ -103,7 +103,7 @@ impl RoundSource {
 
 /// The texts of the methods a problem asks for (`proposal`, `decision`); `#[pure] impl Problem for ..` implements it.
 #[diagnostic::on_unimplemented(
-    message = "the text of a problem's methods is not known",
+    message = "the tools cannot read the methods of a problem",
     note = "write `#[pure]` above the `impl` of the problem for `{Self}`"
 )]
 pub trait MethodsOf<Problem> {
@@ -113,7 +113,7 @@ pub trait MethodsOf<Problem> {
 
 /// Everything the tools need of an algorithm. A missing attribute is an error of rustc at the first use.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is not an algorithm with a text",
+    message = "`{Self}` is not an algorithm that the tools can read",
     note = "an algorithm has `#[derive(State)]` on the state, `#[process]`, `#[round]` on each of its rounds, and `#[spec]`"
 )]
 pub trait Described: Process<Rounds: RoundTexts<Self>> + Specified + ProcessText {}
@@ -159,14 +159,14 @@ pub enum DescribeError {
 impl fmt::Display for DescribeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            DescribeError::Text { of, error } => write!(f, "the text of {of} does not parse: {error}"),
+            DescribeError::Text { of, error } => write!(f, "the IR of {of} does not parse: {error}"),
             DescribeError::Missing { of, function } => write!(f, "{of} has no `{function}`"),
             DescribeError::Ambiguous { function, first, second } => {
                 write!(f, "two functions are called `{function}`, {first} and {second}: give one of them another name")
             }
             DescribeError::Cycle { functions, at } => {
                 let calls: Vec<String> = functions.iter().chain(functions.first()).map(|name| format!("`{name}`")).collect();
-                write!(f, "recursion, {at}: {}; write `#[native(\"why\")]` on one of them, or do without", calls.join(" calls "))
+                write!(f, "recursion, {at}: {}; write `#[native(\"why\")]` on one of them, or remove the recursion", calls.join(" calls "))
             }
             DescribeError::Sort(error) => write!(f, "{error}"),
         }
@@ -221,7 +221,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.
 pub(crate) fn outline<P: Specified>() -> Algorithm {
-    let function = |name: &str| Function { name: name.to_string(), params: vec![], body: Err("its text is not there".into()) };
+    let function = |name: &str| Function { name: name.to_string(), params: vec![], body: Err("its IR is not available".into()) };
     let round = |(name, message): (&str, Sort)| ir::Round {
         name: name.to_string(),
         message,

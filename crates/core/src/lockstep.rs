@@ -90,9 +90,9 @@ pub fn context<P: Process>(system: &System<P>, choice: &Choice<P>, p: Pid) -> Co
 
 fn run<P: Process>(system: &System<P>, choice: &Choice<P>, observed: Option<&mut [Observed]>) -> System<P> {
     let n = system.n();
-    assert_eq!(choice.heard.len(), n, "a heard-of set for each process");
-    assert_eq!(choice.coins.len(), n, "a coin for each process");
-    assert_eq!(choice.requests.len(), n, "a request or none for each process");
+    assert_eq!(choice.heard.len(), n, "expected a heard-of set for each process");
+    assert_eq!(choice.coins.len(), n, "expected a coin for each process");
+    assert_eq!(choice.requests.len(), n, "expected a request or `None` for each process");
     P::Rounds::visit(system.round() % P::Rounds::len(), &mut Default::default(), Step { system, choice, observed })
 }
 

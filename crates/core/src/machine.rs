@@ -45,10 +45,10 @@ impl fmt::Display for Stuck {
         match self {
             Stuck::Underflow => f.write_str("a subtraction went below zero"),
             Stuck::DivisionByZero => f.write_str("a division by zero"),
-            Stuck::Overflow => f.write_str("a number left the range of its word"),
+            Stuck::Overflow => f.write_str("a number left the range of its type"),
             Stuck::NoArm => f.write_str("no arm of a match fits"),
             Stuck::Panic(what) => write!(f, "a panic: {what}"),
-            Stuck::Native(reason) => write!(f, "native code without text: {reason}"),
+            Stuck::Native(reason) => write!(f, "native code cannot be interpreted: {reason}"),
             Stuck::Sort(what) => write!(f, "a value of the wrong sort: {what}"),
         }
     }

@@ -177,14 +177,14 @@ macro_rules! rounds {
             fn visit<W: RoundVisitor<P>>(k: usize, boxes: &mut Self::Boxes, visitor: W) -> W::Output {
                 match k {
                     $($k => visitor.visit::<$r>(&mut boxes.$k),)*
-                    _ => panic!("round {k} of a phase of {}", $len),
+                    _ => panic!("there is no round {k} in a phase of {} rounds", $len),
                 }
             }
             #[inline(always)]
             fn visit_pooled<W: PooledVisitor<P>>(k: usize, boxes: &mut Self::Boxes, pools: &mut Self::Pools, visitor: W) -> W::Output {
                 match k {
                     $($k => visitor.visit::<$r>(&mut boxes.$k, &mut pools.$k),)*
-                    _ => panic!("round {k} of a phase of {}", $len),
+                    _ => panic!("there is no round {k} in a phase of {} rounds", $len),
                 }
             }
         }

@@ -38,7 +38,7 @@ pub struct SystemData {
 impl<P: Process> Index<Pid> for System<P> {
     type Output = P;
     fn index(&self, p: Pid) -> &P {
-        assert!(!self.byzantine.contains(&p), "{p} does not follow the text: it has no state");
+        assert!(!self.byzantine.contains(&p), "{p} is Byzantine: it has no state");
         &self.now[p.index()]
     }
 }
@@ -52,7 +52,7 @@ impl<P: Process> System<P> {
     }
     /// Any system.
     pub fn at(now: Vec<P>, first: Vec<P>, round: usize, parameters: P::Parameters, kernel: Set<Pid>) -> Self {
-        assert_eq!(now.len(), first.len(), "a state and a first state for each process");
+        assert_eq!(now.len(), first.len(), "expected a state and an initial state for each process");
         System { now, first, round, parameters, kernel, byzantine: Set::new() }
     }
     /// Typed from untyped; `None` if the sorts do not fit.
@@ -118,7 +118,7 @@ impl<P: Process> System<P> {
     }
     /// The first state of `p`.
     pub fn initially(&self, p: Pid) -> &P {
-        assert!(!self.byzantine.contains(&p), "{p} does not follow the text: it has no state");
+        assert!(!self.byzantine.contains(&p), "{p} is Byzantine: it has no state");
         &self.first[p.index()]
     }
     /// The processes that everybody heard in every earlier round.

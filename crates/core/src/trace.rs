@@ -262,7 +262,7 @@ impl Trace {
                 Some(text) => lines.push(text),
                 // A record is one write: a crash leaves a line without an end, and no other damage.
                 None if last_and_open => torn = true,
-                None => return Err(fail(lines.len() + 1, "damaged: the checksum at the end of the line does not fit".into())),
+                None => return Err(fail(lines.len() + 1, "damaged: the checksum at the end of the line does not match".into())),
             }
         }
         if lines.len() < HEADER_LINES {
@@ -288,15 +288,15 @@ impl Trace {
         let next = self.rounds.len();
         let comes_back = matches!(record, Record::Recovered(_));
         if self.end.is_some() && !comes_back {
-            return Err(format!("expected nothing behind the end, found `{record}`"));
+            return Err(format!("expected nothing after the end, found `{record}`"));
         }
         let round = record.round();
         if round != next && !comes_back {
-            return Err(format!("expected round {next}, found round {round}: a line is missing or stands twice"));
+            return Err(format!("expected round {next}, found round {round}: a line is missing or duplicated"));
         }
         match record {
             Record::Sending(_) | Record::Round(_) if self.forwarded.len() > told_before => {
-                Err("expected no round behind a forwarded output".into())
+                Err("expected no round after a forwarded output".into())
             }
             Record::Sending(sending) => match self.sending.replace(sending) {
                 None => Ok(()),
@@ -318,7 +318,7 @@ impl Trace {
     /// It goes on in a round that it had entered: what came after never happened.
     fn come_back(&mut self, round: usize) -> Result<(), String> {
         if round > self.rounds.len() {
-            return Err(format!("expected it to come back into one of the rounds 0 to {}, found round {round}", self.rounds.len()));
+            return Err(format!("expected recovery into one of the rounds 0 to {}, found round {round}", self.rounds.len()));
         }
         self.rounds.truncate(round);
         (self.sending, self.end) = (None, None);
@@ -331,7 +331,7 @@ impl Trace {
             return Err(format!("expected processes p0..p{}, found {q} heard", self.header.n - 1));
         }
         if !record.heard.is_sorted_by(|a, b| a.0 < b.0) {
-            return Err("expected the heard in the order of process ids, each once".into());
+            return Err("expected the senders in the order of process ids, each once".into());
         }
         if let Some(sent) = self.sending.take()
             && (sent.request != record.request || sent.coin.is_some() && sent.coin != record.coin)

@@ -67,7 +67,7 @@ impl fmt::Display for DecodeError {
             DecodeError::Truncated { missing } => write!(f, "truncated: at least {missing} more bytes expected"),
             DecodeError::BadTag { of, found } => write!(f, "{found} is not a variant of {of}"),
             DecodeError::NotCanonical { of } => write!(f, "not a canonical {of}"),
-            DecodeError::Trailing { bytes } => write!(f, "{bytes} bytes left over behind the value"),
+            DecodeError::Trailing { bytes } => write!(f, "{bytes} bytes left over after the value"),
         }
     }
 }

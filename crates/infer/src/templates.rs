@@ -32,18 +32,18 @@ pub type Filled = (String, Expr);
 
 /// All templates, the simplest first.
 pub const TEMPLATES: [Template; 10] = [
-    Template { name: "nobody", says: "nobody holds an option, or has raised a flag", fill: nobody },
-    Template { name: "stamped", says: "stamps are of this phase or before it, or of an earlier one", fill: stamped },
-    Template { name: "only", says: "only the coordinator does it", fill: only },
-    Template { name: "also", says: "who does one thing does another", fill: also },
+    Template { name: "nobody", says: "no process has set a given option or flag", fill: nobody },
+    Template { name: "stamped", says: "timestamps are at most, or less than, the current phase", fill: stamped },
+    Template { name: "only", says: "only the coordinator sets a given field", fill: only },
+    Template { name: "also", says: "a process that has set one field has set another", fill: also },
     Template { name: "own", says: "an option is a value of the same process, or of the coordinator", fill: own },
-    Template { name: "quorum", says: "who does it has a quorum behind it", fill: quorum },
+    Template { name: "quorum", says: "a process that has set a field is backed by a quorum", fill: quorum },
     Template { name: "same", says: "options of two processes agree", fill: same },
-    Template { name: "together", says: "once anybody does one thing, all do another", fill: together },
+    Template { name: "together", says: "once any process has set one field, all have set another", fill: together },
     Template { name: "inputs", says: "values come from inputs", fill: inputs },
     Template {
         name: "locked",
-        says: "nobody has decided, or a value is held by a quorum or by all, and whoever decided decided it",
+        says: "no process has decided, or a quorum or all processes hold a value, and every decision is that value",
         fill: locked::locked,
     },
 ];

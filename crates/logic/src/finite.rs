@@ -86,7 +86,7 @@ impl fmt::Display for Obstacle {
             Obstacle::TooLarge => f.write_str("the expansion is too large"),
             Obstacle::Strange(what) => write!(f, "`{what}` cannot be expanded"),
             Obstacle::Solver(error) => error.fmt(f),
-            Obstacle::Undecided(why) => write!(f, "the solver does not know: {why}"),
+            Obstacle::Undecided(why) => write!(f, "the solver answered unknown: {why}"),
             Obstacle::Rejected(why) => write!(f, "the model found is not accepted: {why}"),
         }
     }

@@ -185,7 +185,7 @@ impl Reader<'_> {
                 }
                 '(' => Token::Open,
                 ')' => Token::Close,
-                '|' => Token::Leaf(SexpKind::Atom(self.until('|').ok_or(Malformed { at, what: "this `|` has no second" })?)),
+                '|' => Token::Leaf(SexpKind::Atom(self.until('|').ok_or(Malformed { at, what: "this `|` is never closed" })?)),
                 '"' => Token::Leaf(SexpKind::Text(self.text().ok_or(Malformed { at, what: "this string is never closed" })?)),
                 _ => Token::Leaf(SexpKind::Atom(self.atom(c))),
             };
@@ -251,7 +251,7 @@ mod tests {
             ("(a;)\n)", "(a)"),
             ("(a", "1:1: this `(` is never closed"),
             ("a\n )", "2:2: this `)` closes nothing"),
-            ("a |b", "1:3: this `|` has no second"),
+            ("a |b", "1:3: this `|` is never closed"),
             ("a \"b\"\"", "1:3: this string is never closed"),
         ] {
             assert_eq!(shown(text), expected, "{text:?}");

@@ -244,7 +244,7 @@ impl Words<'_> {
         let excluded = match (plain, &inside[..], &outside[..]) {
             (true, [], [one]) => format!("every process is in {one}"),
             (true, _, []) => format!("no process {}", is_in(&inside, &[])),
-            (true, _, _) => format!("whoever {} is in {}", is_in(&inside, &[]), outside.join(" or ")),
+            (true, _, _) => format!("every process that {} is in {}", is_in(&inside, &[]), outside.join(" or ")),
             _ => format!("no process counts more than {} in {weight}", lemma.bound),
         };
         format!("{under}{excluded}{by}, so {linear}")

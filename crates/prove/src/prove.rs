@@ -253,7 +253,10 @@ fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
         Verdict::Refuted(model) if !condition.missing.is_empty() => {
             let missing: Vec<String> = condition.missing.iter().map(|name| format!("`{name}`")).collect();
             let (have, missing) = (if missing.len() == 1 { "has" } else { "have" }, missing.join(", "));
-            Verdict::Unknown(format!("not covered: {missing} {have} no logic and may exclude the counterexample with n = {}", model.n))
+            Verdict::Unknown(format!(
+                "not covered: {missing} {have} no translation to logic and may exclude the counterexample with n = {}",
+                model.n
+            ))
         }
         other => other,
     }
@@ -368,7 +371,7 @@ impl Task<'_> {
 fn by_quantifiers(terms: &Terms, assumptions: &[Term], solver: &mut Solver) -> Result<Result<Method, String>, SolverError> {
     let plain: Vec<Term> = assumptions.iter().copied().filter(|&f| !counts(terms, f)).collect();
     if plain.last() != assumptions.last() {
-        return Ok(Err("the goal counts".into()));
+        return Ok(Err("the goal contains a cardinality".into()));
     }
     Ok(match quantified::refute(solver, &mut terms.clone(), &plain)? {
         Refutation::Unsat => Ok(Method::Quantified),
@@ -410,7 +413,7 @@ fn by_instances(
         }
         Outcome::Saturated => Err(format!("{SATURATED} {}", figures.level)),
         Outcome::OutOfTime => Err("out of time".into()),
-        Outcome::SolverUnknown(why) => Err(format!("the solver says: {why}")),
+        Outcome::SolverUnknown(why) => Err(format!("the solver answered: {why}")),
     })
 }
 

@@ -41,7 +41,7 @@ impl FromStr for Way {
         let pass = pass.parse().map_err(|_| format!("expected the number of a pass, found `{pass}`"))?;
         let known = || [BY_LEMMAS, STEPS].into_iter().chain(FIRST).chain(PARAMETRIC).chain(PASS);
         let ways = known().map(|(attempt, shares)| Way { attempt, shares, pass });
-        ways.into_iter().find(|way| way.to_string() == text).ok_or_else(|| format!("nothing is tried like this: `{rest}`"))
+        ways.into_iter().find(|way| way.to_string() == text).ok_or_else(|| format!("unknown attempt: `{rest}`"))
     }
 }
 

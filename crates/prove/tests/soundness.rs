@@ -56,19 +56,19 @@ const TEXTS: [(&str, &[(&str, Right)]); 24] = [
     (
         "invariant_without_logic",
         &[
-            ("property/Exchange/claim", NotCovered("not covered: `never` has no logic")),
+            ("property/Exchange/claim", NotCovered("not covered: `never` has no translation to logic")),
             ("property/Exchange/somebody", Proved),
-            ("initial/never", NotCovered("no logic yet")),
-            ("inductive/Exchange/never", NotCovered("no logic yet")),
-            ("never", NotCovered("no logic yet")),
+            ("initial/never", NotCovered("unsupported")),
+            ("inductive/Exchange/never", NotCovered("unsupported")),
+            ("never", NotCovered("unsupported")),
         ],
     ),
     (
         "round_without_logic",
         &[
-            ("property/Exchange/stays", NotCovered("no logic yet")),
-            ("property/Exchange/all_stay", NotCovered("no logic yet")),
-            ("defined/Exchange", NotCovered("no logic yet")),
+            ("property/Exchange/stays", NotCovered("unsupported")),
+            ("property/Exchange/all_stay", NotCovered("unsupported")),
+            ("defined/Exchange", NotCovered("unsupported")),
         ],
     ),
     (

@@ -145,7 +145,7 @@ fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
     });
     if unread {
         let help = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the subset";
-        world.report(module, ty, format!("the text of `impl Round<{of}> for {name}` is not known"), help);
+        world.report(module, ty, format!("the tools cannot read `impl Round<{of}> for {name}`"), help);
     } else {
         world.report(module, ty, format!("`{name}` is not a round of `{of}`"), format!("write `#[round] impl Round<{of}> for {name}`"));
     }

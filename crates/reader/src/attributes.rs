@@ -96,8 +96,8 @@ pub fn compiled(attrs: &[Attribute], errors: &mut Errors) -> bool {
             "test" => return false,
             "not(test)" => {}
             _ => {
-                let help = "delete it, or keep what depends on it in a file that is compiled";
-                errors.add(attr, "whether this condition holds is decided by a build, and the file is only read", help);
+                let help = "delete it, or move the code that depends on it to a file that is compiled";
+                errors.add(attr, "only a build can evaluate this condition, and this file is read without a build", help);
             }
         }
     }
@@ -120,13 +120,13 @@ pub fn check(item: &Item, errors: &mut Errors) {
     };
     match item {
         Item::Struct(item) => {
-            let on_state = "on a state there may be `#[parameters(Q)]` and `#[requests(C)]`";
+            let on_state = "a state may have `#[parameters(Q)]` and `#[requests(C)]`";
             known(&item.attrs, &[&items[..], &["parameters", "requests"]].concat(), on_state, errors);
             let fields = match &item.fields {
                 Fields::Named(fields) => fields.named.iter().collect::<Vec<_>>(),
                 other => other.iter().collect(),
             };
-            let on_fields = "on a field there may be `#[output]` or `#[ghost]`";
+            let on_fields = "a field may have `#[output]` or `#[ghost]`";
             fields.iter().for_each(|f| known(&f.attrs, &["output", "ghost"], on_fields, errors));
         }
         Item::Enum(item) => {
@@ -138,7 +138,7 @@ pub fn check(item: &Item, errors: &mut Errors) {
             // Marks of a specification have errors of their own.
             if item.trait_.is_some() {
                 let functions = item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.attrs) } else { None });
-                functions.for_each(|attrs| known(attrs, &["native"], "here there may be `#[native(\"why\")]`", errors));
+                functions.for_each(|attrs| known(attrs, &["native"], "this item may have `#[native(\"why\")]`", errors));
             }
         }
         Item::Trait(item) => {
@@ -188,7 +188,7 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<Ours> {
         }
     }
     if has("State") && has("Data") {
-        errors.add(&input.ident, "`Data` and `State` on one type", "delete `Data`: `State` has all of it");
+        errors.add(&input.ident, "`Data` and `State` on one type", "delete `Data`: `State` includes it");
     }
     if !has("State") && matches!(input.data, Data::Struct(_)) {
         for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("parameters") || attr.path().is_ident("requests")) {

@@ -51,12 +51,7 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
                     ));
                 }
                 None => {
-                    return Err(at(
-                        line,
-                        column,
-                        format!("this `{c}` closes nothing"),
-                        "delete it, or write what it is to close before it",
-                    ));
+                    return Err(at(line, column, format!("this `{c}` closes nothing"), "delete it, or add the opening bracket"));
                 }
             },
             ';' | ',' => tokens = 0,

@@ -74,7 +74,7 @@ pub fn check(world: &World<'_>, module: usize) {
             && !matches!(content, Content::Other)
             && !seen.insert((ident.unraw().to_string(), matches!(content, Content::Helper(_) | Content::Function)))
         {
-            world.report(module, ident, format!("`{ident}` is there twice"), "give one of the two another name");
+            world.report(module, ident, format!("`{ident}` appears twice"), "give one of the two another name");
         }
         match content {
             Content::Type(item) => {
@@ -199,7 +199,7 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
             && known.contains(&c.ident.to_string().as_str())
             && last(&c.ty) != "bool"
         {
-            world.report(module, &c.ty, format!("`{}` is a `bool`", c.ident), format!("write `const {}: bool`", c.ident));
+            world.report(module, &c.ty, format!("`{}` must be a `bool`", c.ident), format!("write `const {}: bool`", c.ident));
         }
     }
     if !missing.is_empty() {
@@ -212,7 +212,7 @@ fn repeated<'a>(world: &World<'_>, module: usize, names: impl IntoIterator<Item 
     let mut seen = BTreeSet::new();
     for ident in names {
         if !seen.insert(ident.to_string()) {
-            world.report(module, ident, format!("`{ident}` is there twice"), "delete one of the two, or give it another name");
+            world.report(module, ident, format!("`{ident}` appears twice"), "delete one of the two, or give it another name");
         }
     }
 }
@@ -234,7 +234,7 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
                 ),
                 Some(_) => {
                     let message = format!("`{owner}` is a function of yours and also a name of the language");
-                    world.report(module, path, message, "give yours another name: the text could not tell them apart");
+                    world.report(module, path, message, "give yours another name: the tools cannot distinguish them");
                 }
             }
         }
@@ -245,7 +245,7 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
                 Some(Found::Item((m, k))) => {
                     if !matches!(world.entry((m, k)).content, Content::Helper(_) | Content::Other) {
                         let help = format!("write `#[pure]` above `fn {name}`");
-                        world.report(module, &path, format!("the text of `{name}` is not known"), help);
+                        world.report(module, &path, format!("the tools cannot read `{name}`"), help);
                     }
                 }
                 _ => {
@@ -317,7 +317,7 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
         if methods.is_none() {
             let (name, of) = (name_of(world, problem), name_of(world, state));
             let help = format!("write `#[pure] impl {name} for {of} {{ .. }}`");
-            world.report(spec.0, path, format!("the text of the methods of `{name}` is not known"), help);
+            world.report(spec.0, path, format!("the tools cannot read the methods of `{name}`"), help);
         }
         Some((problem, methods?))
     };

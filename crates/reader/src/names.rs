@@ -101,7 +101,7 @@ impl World<'_> {
             };
             let help =
                 "look for a misspelt name; a file uses what is in its module tree, `mod name;`, and files beside it, `use super::name::*;`";
-            self.report(module, last, format!("`{last}` is not there to be imported"), help);
+            self.report(module, last, format!("cannot find `{last}` to import"), help);
         }
     }
 }

@@ -137,7 +137,7 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         // In the text of a problem: what does not fit is how the algorithm takes it over.
         None => {
             if let Content::Spec(spec) = &world.entry(definition.spec).content {
-                world.report(definition.spec.0, &spec.item.self_ty, message, "look at the methods that the problem asks for");
+                world.report(definition.spec.0, &spec.item.self_ty, message, "check the methods that the problem requires");
             }
         }
     }
@@ -183,7 +183,7 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
         None => Some(true),
         Some(Expr::Lit(ExprLit { lit: Lit::Bool(value), .. })) => Some(value.value),
         Some(other) => {
-            world.report(module, &other, "whether outputs are transferable is not read off this", "write `true` or `false`");
+            world.report(module, &other, "`TRANSFERABLE` must be a literal", "write `true` or `false`");
             None
         }
     }

@@ -28,11 +28,11 @@ const INSTEAD: [(&str, &str); 16] = [
     ("BTreeMap", "write `Map<K, V>`"),
     ("HashSet", "write `Set<T>`"),
     ("BTreeSet", "write `Set<T>`"),
-    ("Box", "write the type itself: values are values"),
-    ("Rc", "write the type itself: values are values"),
-    ("Arc", "write the type itself: values are values"),
+    ("Box", "write the type itself: the language has no pointers"),
+    ("Rc", "write the type itself: the language has no pointers"),
+    ("Arc", "write the type itself: the language has no pointers"),
     ("str", "write `String`"),
-    ("char", "keep a number or an enum"),
+    ("char", "use a number or an enum"),
     ("f32", "scale to natural numbers"),
     ("f64", "scale to natural numbers"),
     ("u128", "write `u64`, or a pair of them"),
@@ -200,7 +200,7 @@ impl World<'_> {
     fn instance(&self, id: Id, path: &Path, scope: &Scope) -> Option<Sort> {
         let name = path.segments.last()?.ident.unraw().to_string();
         if self.inside.borrow().contains(&id) {
-            let help = "a value has an end: name others by a number or a `Pid`, and keep them in a `Map`";
+            let help = "types cannot be recursive: refer to other values by a number or a `Pid`, and store them in a `Map`";
             self.report(scope.module, path, format!("`{name}` contains itself"), help);
             return None;
         }
@@ -321,7 +321,7 @@ impl World<'_> {
                 (_, Sort::Unit) => format!("Context<{parameters}>"),
                 _ => format!("Context<{parameters}, {request}>"),
             };
-            let message = "this is not the context of the algorithm: the state says which parameters and requests there are";
+            let message = "this is not the context of the algorithm: the state declares the types of parameters and requests";
             self.report(scope.module, path, message, format!("write `{wanted}`, or change `#[parameters(..)]` and `#[requests(..)]`"));
             return None;
         }

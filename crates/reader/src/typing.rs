@@ -264,6 +264,6 @@ fn way_out(message: &str) -> String {
             _ if *b == "()" || *a == "()" => "write the value as the last expression, without `;`, in every branch".into(),
             _ => format!("make both sides `{a}`, or both `{b}`"),
         },
-        _ => "write what the type has, or declare another type".into(),
+        _ => "use a field or method that the type has, or declare another type".into(),
     }
 }

@@ -208,7 +208,7 @@ impl<'a> Lower<'a> {
         match ty {
             Type::Reference(reference) if reference.mutability.is_some() => {
                 if self.rules.item != Item::Round {
-                    self.errors.add(ty, "a function that changes what it is given is not pure", "take `&T` and return the new value");
+                    self.errors.add(ty, "a function that changes its argument is not pure", "take `&T` and return the new value");
                 }
                 if self.rules.item == Item::Round { Variable::Reference } else { Variable::Unknown }
             }

@@ -107,7 +107,7 @@ pub fn no_cycles(functions: &[(Ident, Vec<String>)], errors: &mut Errors) {
             }
         }
         if seen.contains(&own) {
-            errors.add(name, "recursion is outside the subset", "say it with `all`, `any`, `count`, `map` or a quantifier");
+            errors.add(name, "recursion is outside the subset", "express it with `all`, `any`, `count`, `map` or a quantifier");
         }
     }
 }

@@ -199,7 +199,7 @@ pub fn judge(right: &[Sexp], corrupted: &[Sexp], solvers: [&SolverProgram; 2]) -
     }
     match check_condition(&write(corrupted), &head(right), second) {
         Err(why) => Outcome::Wrong(format!("the second solver does not agree: {why}")),
-        Ok(_) if head(right) != head(corrupted) => Outcome::Wrong("the assumptions are others".into()),
+        Ok(_) if head(right) != head(corrupted) => Outcome::Wrong("the assumptions differ".into()),
         Ok(_) => Outcome::StillAProof,
     }
 }

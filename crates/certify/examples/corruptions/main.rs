@@ -49,7 +49,7 @@ fn run() -> Result<bool, String> {
             _ => folder = Some(word),
         }
     }
-    let proofs = certificates(Path::new(&folder.ok_or("which folder of certificates?")?))?;
+    let proofs = certificates(Path::new(&folder.ok_or("expected a folder of certificates")?))?;
     let [z3, cvc5] = solvers(20).ok_or("without z3 nothing can be checked")?;
     for (name, lines) in &proofs {
         heardof_certify::check(&write(lines), &z3).map_err(|why| format!("{name} is rejected before any corruption: {why}"))?;

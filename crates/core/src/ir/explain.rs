@@ -181,7 +181,7 @@ fn header(listing: &mut Listing, algorithm: &Algorithm) {
         listing.line(0, text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))));
     }
     if algorithm.rounds.iter().any(|r| r.ready.is_none()) {
-        listing.prose(0, "Rounds are left when everybody was heard, or at the deadline, unless they say otherwise.");
+        listing.prose(0, "By default a process leaves a round when it has heard all processes, or at the deadline.");
     }
     listing.blank();
 }
@@ -208,7 +208,7 @@ fn faults(algorithm: &Algorithm) -> layout::Doc {
             }
             ("Faults::Byzantine", [(_, k)]) => {
                 let at_most = notation.at(k, Level::Any);
-                cat([text("Byzantine; at most "), at_most, text(" processes send anything to anybody")])
+                cat([text("Byzantine; at most "), at_most, text(" processes send arbitrary messages")])
             }
             _ => sections::function_body(&notation, f),
         },

@@ -395,7 +395,7 @@ impl<'a> Inference<'a> {
                 self.unify(&ty, &Ty::Bool)?;
                 Ty::Bool
             }
-            ExprNode::Lambda(_) => return self.fail("a closure stands where a value should"),
+            ExprNode::Lambda(_) => return self.fail("expected a value, found a closure"),
             ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
             ExprNode::Variant(name, fields) => self.variant(name, fields)?,
             ExprNode::Tuple(es) => {

@@ -61,10 +61,10 @@ impl Transfer {
 impl fmt::Display for Transfer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Transfer::Local => f.write_str("transfers: it speaks of each process by itself"),
+            Transfer::Local => f.write_str("transfers: it refers to each process separately"),
             Transfer::Outputs { once } => {
                 let outputs: Vec<String> = once.iter().map(|(field, by)| format!("`{field}` ({by})")).collect();
-                write!(f, "transfers: it speaks of what never changes once set: {}", outputs.join(", "))
+                write!(f, "transfers: it refers to fields that never change once set: {}", outputs.join(", "))
             }
             Transfer::LockStep { reason } => write!(f, "in lock-step only: {reason}"),
         }
@@ -144,9 +144,9 @@ impl<'a> Reading<'a> {
             (SpecKind::Property | SpecKind::Invariant(_), Speaks::State | Speaks::Step) if claim.is_local(&body) => Transfer::Local,
             (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks && everywhere => once(),
             (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks => {
-                Transfer::LockStep { reason: "it holds before some rounds of a phase, and processes are before different ones".into() }
+                Transfer::LockStep { reason: "it holds before some rounds of a phase, and processes may be in different ones".into() }
             }
-            (_, Speaks::Step) => Transfer::LockStep { reason: "it speaks of a round that several processes take at once".into() },
+            (_, Speaks::Step) => Transfer::LockStep { reason: "it refers to a round that several processes take at once".into() },
             _ => Transfer::LockStep { reason: claim.reason(&body) },
         };
         if !own_rounds.holds() || relied_on.is_empty() {
@@ -155,8 +155,8 @@ impl<'a> Reading<'a> {
         let outputs = quoted(relied_on);
         Transfer::LockStep {
             reason: format!(
-                "nothing says that {outputs} is the same for all, and a process that comes late may be told that of another. The commands tell it \
-                 nothing; for a driver of your own write `const TRANSFERABLE: bool = false`"
+                "no property states that {outputs} is the same at all processes, and a late process may be sent the output of another. \
+                 The commands do not forward it; for a driver of your own write `const TRANSFERABLE: bool = false`"
             ),
         }
     }
@@ -304,7 +304,7 @@ impl Claim<'_> {
             Look::Whole => whole = true,
         });
         if !moments.is_empty() {
-            format!("it speaks of one moment for all processes: {}", quoted(moments))
+            format!("it refers to one moment for all processes: {}", quoted(moments))
         } else if whole {
             "it compares whole states of processes that may be in different rounds".into()
         } else if !changing.is_empty() {

@@ -24,7 +24,7 @@ impl Sort {
             // `MIN % -1` is 0, and stuck all the same: the processor divides.
             Op::Rem if self.number(a / b).is_none() => return Err(too_large),
             Op::Rem => a % b,
-            _ => return Err(Stuck::Sort(format!("`{}` does not calculate", op.symbol()))),
+            _ => return Err(Stuck::Sort(format!("`{}` is not an arithmetic operator", op.symbol()))),
         };
         self.number(result).ok_or(too_large)
     }

@@ -231,7 +231,7 @@ impl<'a> Frame<'a> {
             }
             ExprNode::Index(s, i) => {
                 let (s, i) = (self.eval(s)?, self.eval(i)?.pid()?);
-                let Val::System(k) = s else { return Err(Stuck::Sort("only a system is indexed".into())) };
+                let Val::System(k) = s else { return Err(Stuck::Sort("only a system can be indexed".into())) };
                 let system = self.system(k)?;
                 Val::Data(methods::state(system, &system.now, i)?)
             }
@@ -244,7 +244,7 @@ impl<'a> Frame<'a> {
                 operate(*op, a, b)?
             }
             ExprNode::Not(e) => boolean(!self.eval(e)?.bool()?),
-            ExprNode::Lambda(_) => return Err(Stuck::Sort("a closure stands where a value should".into())),
+            ExprNode::Lambda(_) => return Err(Stuck::Sort("expected a value, found a closure".into())),
             ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,
             ExprNode::Variant(name, fields) => self.variant(name, fields)?,
             ExprNode::Tuple(es) => Val::Data(Datum::tuple(es.iter().map(|e| self.eval(e)?.data()).collect::<Result<_, _>>()?)),
@@ -329,7 +329,7 @@ impl<'a> Frame<'a> {
                 let whole = whole.ok_or_else(|| Stuck::Sort(format!("no field `{name}`")))?;
                 self.assign(of, Val::Data(whole))
             }
-            _ => Err(Stuck::Sort("not a place".into())),
+            _ => Err(Stuck::Sort("cannot assign to this expression".into())),
         }
     }
 
@@ -373,7 +373,7 @@ impl<'a> Frame<'a> {
                 Ok(name.rsplit("::").next() == Some(variant) && self.bind_fields(fields, names, &values)?)
             }
             (Pat::Struct(_, fields), Val::Data(Datum::Struct(_, names, values))) => self.bind_fields(fields, names, &values),
-            (pat, value) => Err(Stuck::Sort(format!("{value:?} against the pattern {pat:?}"))),
+            (pat, value) => Err(Stuck::Sort(format!("cannot match {value:?} with the pattern {pat:?}"))),
         }
     }
 
@@ -446,7 +446,7 @@ fn operate(op: Op, a: Val, b: Val) -> Result<Val, Stuck> {
     }
     let (a, b) = (a.data()?, b.data()?);
     if std::mem::discriminant(&a) != std::mem::discriminant(&b) {
-        return Err(Stuck::Sort(format!("{a} compared with {b}")));
+        return Err(Stuck::Sort(format!("cannot compare {a} with {b}")));
     }
     let order = a.cmp(&b);
     Ok(boolean(match op {

@@ -156,7 +156,7 @@ impl<P: Process> Machine for Native<P> {
                 let parameters = typed(parameters)?;
                 caught(|| f(n, &parameters))
             }
-            (_, of) => Err(Stuck::Sort(format!("`{}` does not speak of {of:?}", self.specs[spec].name))),
+            (_, of) => Err(Stuck::Sort(format!("`{}` cannot be evaluated on {of:?}", self.specs[spec].name))),
         }
     }
 }

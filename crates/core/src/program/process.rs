@@ -214,7 +214,7 @@ impl State for TextProcess {
 impl Process for TextProcess {
     type Input = TextInput;
     type Rounds = TextRounds;
-    const TRANSFERABLE: bool = panic!("of a text `transferable()` says it");
+    const TRANSFERABLE: bool = panic!("call `transferable()` for an interpreted algorithm");
     fn type_name() -> &'static str {
         &program().algorithm.type_name
     }
@@ -242,7 +242,7 @@ pub struct TextRound;
 #[diagnostic::do_not_recommend]
 impl Round<TextProcess> for TextRound {
     type Message = AnyValue;
-    const MAY_BLOCK: bool = panic!("of a text `may_block()` says it");
+    const MAY_BLOCK: bool = panic!("call `may_block()` for an interpreted algorithm");
     fn may_block() -> bool {
         program().rounds[round()].may_block
     }
@@ -263,7 +263,7 @@ pub struct TextRounds;
 
 #[diagnostic::do_not_recommend]
 impl Rounds<TextProcess> for TextRounds {
-    const LEN: usize = panic!("of a text `len()` says it");
+    const LEN: usize = panic!("call `len()` for an interpreted algorithm");
     type Boxes = [Mailbox<AnyValue>; 8];
     type Pools = Pool<AnyValue>;
     fn len() -> usize {

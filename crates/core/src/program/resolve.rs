@@ -257,7 +257,7 @@ impl<'a> Resolver<'a> {
             ExprNode::Method(name, receiver, args) => self.method(name, receiver, args)?,
             ExprNode::Op(op, a, b) => self.operation(e, *op, a, b),
             ExprNode::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
-            ExprNode::Lambda(_) => return wrong("a closure stands where a value should".into()),
+            ExprNode::Lambda(_) => return wrong("expected a value, found a closure".into()),
             ExprNode::Struct(name, fields, base) => Term::Code(self.structure(name, fields, base.as_deref())?),
             ExprNode::Variant(name, fields) => Term::Code(self.variant(name, fields)?),
             ExprNode::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),
@@ -307,13 +307,13 @@ impl<'a> Resolver<'a> {
     fn system(&self, e: &Expr) -> Resolved<usize> {
         match self.known(e) {
             Some(Binding::System(k)) => Ok(k),
-            _ => wrong("which system is meant is not known here".into()),
+            _ => wrong("cannot determine which system this refers to".into()),
         }
     }
     fn heard(&self, e: &Expr) -> Resolved<usize> {
         match self.known(e) {
             Some(Binding::Heard(k)) => Ok(k),
-            _ => wrong("which heard-of sets are meant is not known here".into()),
+            _ => wrong("cannot determine which heard-of sets this refers to".into()),
         }
     }
     fn messages(&mut self, e: &'a Expr) -> Messages {
@@ -365,10 +365,10 @@ impl<'a> Resolver<'a> {
                 let Target { local, fields } = self.target(of)?;
                 match self.project(read(Root::Local(local)), &self.ty(of), name)? {
                     Code::Read(place) => Ok(Target { local, fields: fields.iter().chain(&place.fields).copied().collect() }),
-                    _ => wrong("not a place".into()),
+                    _ => wrong("cannot assign to this expression".into()),
                 }
             }
-            _ => wrong("not a place".into()),
+            _ => wrong("cannot assign to this expression".into()),
         }
     }
 

@@ -35,7 +35,7 @@ impl<'a> Snapshot<'a> {
     #[inline]
     pub(super) fn state(&self, first: bool, p: Pid) -> Step<&'a AnyValue> {
         if !self.byzantine.is_empty() && self.byzantine.contains(&p) {
-            return wrong(format!("{p} does not follow the text: it has no state"));
+            return wrong(format!("{p} is Byzantine: it has no state"));
         }
         let states = if first { self.first } else { self.now };
         Ok(&of_process(states, p)?.0)

@@ -388,10 +388,10 @@ impl<'a> Run<'a> {
             let rounds = self.traces[q.index()].map_or(0, |t| t.rounds.len());
             let found = format!("{found:016x}");
             let expected = match observed.messages.iter().find(|(sender, _)| sender == q) {
-                Some(_) if rounds < round => format!("nothing, for the trace of {q} ends before round {rounds}"),
+                Some(_) if rounds < round => format!("nothing, because the trace of {q} ends before round {rounds}"),
                 Some((_, digest)) => format!("{digest:016x}"),
-                None if halted[q.index()] => format!("nothing, for {q} has halted"),
-                None => format!("nothing, for {q} sends {p} nothing"),
+                None if halted[q.index()] => format!("nothing, because {q} has halted"),
+                None => format!("nothing, because {q} sends {p} nothing"),
             };
             if expected != found {
                 self.differ(p, round, What::Message(*q), expected, found);
@@ -403,7 +403,7 @@ impl<'a> Run<'a> {
         }
         let drew = observed.drew_coin || (round == 0 && self.init_drew[p.index()]);
         if drew && record.coin.is_none() {
-            self.differ(p, round, What::Coin, "a coin, for it is looked at".into(), "none".into());
+            self.differ(p, round, What::Coin, "a coin, because the algorithm reads it".into(), "none".into());
         }
         Ok(())
     }
@@ -455,7 +455,7 @@ impl<'a> Run<'a> {
         for outcome in self.report.outcomes.clone() {
             for (field, value) in &outcome.forwarded {
                 if !known.iter().any(|(name, own)| name == field && own == value) {
-                    let expected = "an output of a process that came to it by its rounds".into();
+                    let expected = "an output that some process computed in its own rounds".into();
                     self.differ(outcome.process, outcome.rounds, What::Forwarded(field.clone()), expected, value.to_string());
                 }
             }

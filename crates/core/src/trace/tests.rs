@@ -202,7 +202,7 @@ fn damage_is_refused_with_its_line_and_a_torn_tail_is_dropped() {
         }
     }
     let without = |k: usize| lines.iter().enumerate().filter(|(j, _)| *j != k).map(|(_, l)| *l).collect::<String>();
-    refused(&[without(HEADER_LINES + 1)], "x.trace:7: expected round 0, found round 1: a line is missing or stands twice");
+    refused(&[without(HEADER_LINES + 1)], "x.trace:7: expected round 0, found round 1: a line is missing or duplicated");
     refused(&[lines[..HEADER_LINES].concat() + lines[HEADER_LINES] + lines[HEADER_LINES]], "x.trace:7: expected one `sending 0`");
     refused(&[without(2)], "x.trace:3: expected `process ..`, found `parameters ()`");
     refused(&[lines[..3].concat()], "expected the 5 lines of a header, found 3");
@@ -212,7 +212,7 @@ fn damage_is_refused_with_its_line_and_a_torn_tail_is_dropped() {
         &[lines[..HEADER_LINES].concat() + &sealed("round 0 state 00000000000000aa coin - heard p3:0000000000000000 request -")],
         "found p3 heard",
     );
-    refused(&[lines[..HEADER_LINES].concat() + &sealed("retired 0") + lines[HEADER_LINES]], "expected nothing behind the end");
+    refused(&[lines[..HEADER_LINES].concat() + &sealed("retired 0") + lines[HEADER_LINES]], "expected nothing after the end");
 }
 
 #[test]
@@ -242,5 +242,5 @@ fn a_recording_goes_on_where_the_process_came_back() {
     assert_eq!(Trace::parse("p1", &told).expect("a recording").forwarded.len(), 1, "what was told was told");
     let ahead = cut(2) + &Record::Recovered(3).line();
     let error = Trace::parse("p1", &ahead).expect_err("it was never there");
-    assert_eq!(error.problem, "expected it to come back into one of the rounds 0 to 2, found round 3");
+    assert_eq!(error.problem, "expected recovery into one of the rounds 0 to 2, found round 3");
 }

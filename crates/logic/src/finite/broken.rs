@@ -50,7 +50,7 @@ impl Broken {
             lines.extend(inner.lines().iter().enumerate().map(|(k, line)| format!("  {}{line}", if k == 0 { first } else { "  " })));
         }
         if self.others > 0 {
-            lines.push(format!("  - {} other choices are no better", self.others));
+            lines.push(format!("  - {} other choices fail too", self.others));
         }
         lines
     }

@@ -37,9 +37,9 @@ impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Obstacle::TooLong => write!(f, "it takes more than {MOST_STEPS} steps"),
-            Obstacle::Range(what) => write!(f, "finitely many numbers do not decide `{what}`"),
+            Obstacle::Range(what) => write!(f, "`{what}` cannot be decided by trying finitely many numbers"),
             Obstacle::Overflow => f.write_str("a number is too large"),
-            Obstacle::Missing(what) => write!(f, "the model says nothing about `{what}`"),
+            Obstacle::Missing(what) => write!(f, "the model has no value for `{what}`"),
             Obstacle::Infinite(what) => write!(f, "the set `{what}` is infinite"),
             Obstacle::Sets => f.write_str("there are too many sets to try them all"),
         }

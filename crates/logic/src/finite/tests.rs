@@ -236,7 +236,7 @@ fn what_the_search_guesses_wrong_is_not_accepted() {
         ("(not (exists ((v Int)) (= v k)))", ""),
         // 5·k is larger than all numbers that are tried.
         ("(forall ((v Int)) (< v (* 5 k)))", "is false in it"),
-        ("(exists ((v Int) (w Int)) (and (= (+ v w) 3) (= v k)))", "finitely many numbers do not decide"),
+        ("(exists ((v Int) (w Int)) (and (= (+ v w) 3) (= v k)))", "by trying finitely many numbers"),
     ] {
         let script = read_one("(declare-fun S () (Set Int))(declare-fun k () Int)", formula).unwrap();
         match search(&mut solver, &script.terms, &formulas(&script), &Sizes { from: 1, to: 1 }).unwrap() {
@@ -289,7 +289,7 @@ fn the_part_that_is_broken_is_found() {
         (
             "(exists ((v Int)) (forall ((i Pid)) (= (x i) v)))",
             "∃v. ∀i. v = x(i)\n  - not for v = 0, i = p1: 0 = x(p1)  (0 = 5 is false)\n  - not for v = 5, i = p0: 5 = x(p0)  (5 = 0 is false)\n  \
-             - 21 other choices are no better",
+             - 21 other choices fail too",
         ),
         (
             "(or (forall ((i Pid)) (< (x i) 5)) (forall ((j Pid)) (< 0 (x j))))",

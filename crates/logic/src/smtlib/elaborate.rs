@@ -191,10 +191,7 @@ impl Reader {
 
     pub(super) fn term(&mut self, sexp: &Sexp) -> Result<Typed> {
         if self.depth >= DEPTH || self.terms.len() > MOST_TERMS {
-            return wrong(
-                sexp.at,
-                format!("too large: deeper than {DEPTH}, or more than {MOST_TERMS} terms with definitions put in place"),
-            );
+            return wrong(sexp.at, format!("too large: deeper than {DEPTH}, or more than {MOST_TERMS} terms with definitions inlined"));
         }
         self.depth += 1;
         let value = match &sexp.kind {
@@ -213,7 +210,7 @@ impl Reader {
             "true" | "false" => self.terms.bool(name == "true"),
             _ if name.starts_with(|c: char| c.is_ascii_digit()) => match name.parse() {
                 Ok(value) if value <= LARGEST_NUMBER => self.terms.int(value),
-                _ => return wrong(at, format!("`{name}` is no integer up to {LARGEST_NUMBER}")),
+                _ => return wrong(at, format!("`{name}` is not an integer up to {LARGEST_NUMBER}")),
             },
             _ => return self.call(at, name, Vec::new()),
         };
@@ -261,7 +258,7 @@ impl Reader {
             return wrong(bindings.at, "expected one variable of a declared sort or Int");
         };
         if sort.set().is_none() || element.atom() != Some(name) {
-            return wrong(element.at, format!("expected the bound variable, `{name}`, of a sort that there are sets of"));
+            return wrong(element.at, format!("expected the bound variable, `{name}`, of a sort that sets may contain"));
         }
         let mark = self.scope.len();
         let variables = self.bind(name, &Type::Plain(*sort))?;

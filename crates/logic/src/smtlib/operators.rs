@@ -31,7 +31,7 @@ impl Reader {
             "<" | "<=" | ">" | ">=" => self.comparison(at, name, &arguments)?,
             "+" | "-" | "*" | "div" | "mod" | "abs" => self.arithmetic(at, name, &arguments)?,
             _ if name.starts_with("set.") => self.set_operator(at, name, &arguments)?,
-            _ => return wrong(at, format!("nothing is called `{name}` here")),
+            _ => return wrong(at, format!("unknown name `{name}`")),
         };
         Ok(Typed::plain(&self.terms, term))
     }
@@ -39,7 +39,7 @@ impl Reader {
     fn construct(&mut self, at: Place, name: &str, data: usize, constructor: usize, arguments: Vec<Typed>) -> Result<Typed> {
         let types: Vec<Type> = arguments.iter().map(|a| a.ty.clone()).collect();
         let Some(ty) = self.types.infer(data, constructor, &types) else {
-            return wrong(at, format!("the sort cannot be told: expected `(as {name} sort)`"));
+            return wrong(at, format!("the sort cannot be inferred: expected `(as {name} sort)`"));
         };
         let Type::Data(_, parameters) = &ty else { return wrong(at, "expected a data type") };
         let fields = self.types.fields(data, parameters, constructor)?;
@@ -171,7 +171,7 @@ impl Reader {
             },
             ("div" | "mod", [a, b]) => match literal(terms, *b) {
                 Some(k) if k > 0 => divide::quotient(terms, name == "mod", *a, k),
-                _ => return wrong(at, format!("`{name}` is understood with a positive literal as second argument only")),
+                _ => return wrong(at, format!("`{name}` is supported only with a positive literal as second argument")),
             },
             ("abs", [a]) => {
                 let zero = terms.int(0);
@@ -203,7 +203,7 @@ impl Reader {
             Some(Typed { ty: Type::Plain(sort), .. }) if sort.set().is_some() => Some(*sort),
             _ => None,
         };
-        let Some(set) = element.and_then(Sort::set) else { return wrong(at, format!("`{name}` is given what is no set")) };
+        let Some(set) = element.and_then(Sort::set) else { return wrong(at, format!("`{name}` has an argument that is not a set")) };
         let element = set.element().unwrap_or(set);
         let mut plain = Vec::new();
         for (value, &is_set) in arguments.iter().zip(sets) {

@@ -122,7 +122,7 @@ impl Types {
     }
     fn apply_type(&self, at: Place, name: &str, arguments: Vec<Type>) -> Result<Type> {
         match self.data.iter().position(|d| d.name == name) {
-            None => wrong(at, format!("no sort is called `{name}`")),
+            None => wrong(at, format!("unknown sort `{name}`")),
             Some(k) if self.data[k].parameters.len() != arguments.len() => {
                 wrong(at, format!("`{name}` has {} parameters, not {}", self.data[k].parameters.len(), arguments.len()))
             }

@@ -95,7 +95,7 @@ impl Run {
         for &(few, options) in ways {
             let left = self.meter.left(self.time);
             if left.is_zero() {
-                return Ok(Refutation::GaveUp("none found in time".to_string()));
+                return Ok(Refutation::GaveUp("no contradiction found in time".to_string()));
             }
             for solver in &mut self.solvers {
                 solver.reset(&self.settings);
@@ -114,7 +114,7 @@ impl Run {
             gave_up = match Engine::new(&mut own, &mut clauses, (first, second), options)?.run()? {
                 Outcome::Proved(_) => return Ok(Refutation::Unsat),
                 Outcome::Saturated => "no contradiction up to the highest level".to_string(),
-                Outcome::OutOfTime => "none found in time".to_string(),
+                Outcome::OutOfTime => "no contradiction found in time".to_string(),
                 Outcome::SolverUnknown(why) => why,
             };
         }

@@ -54,7 +54,7 @@ pub fn refute(solver: &mut Solver, terms: &mut Terms, formulas: &[Term]) -> Resu
     }
     Ok(match solver.check()? {
         Answer::Unsat => Refutation::Unsat,
-        Answer::Sat => Refutation::GaveUp("there is a model if cardinalities are left vague and universes may be infinite".to_string()),
+        Answer::Sat => Refutation::GaveUp("there is a model if cardinalities are approximated and universes may be infinite".to_string()),
         Answer::Unknown(why) => Refutation::GaveUp(why),
     })
 }

@@ -69,20 +69,20 @@ impl fmt::Display for SolverError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             SolverError::NotFound { program, package } => {
-                write!(f, "the solver `{program}` is not on the PATH; two lines install and check it:\n    ")?;
+                write!(f, "the solver `{program}` is not on the PATH; install and check it with:\n    ")?;
                 write!(f, "sudo apt-get install {package}\n    {program} --version")
             }
             SolverError::NotStarted { program, reason } => write!(f, "the solver `{program}` does not start: {reason}"),
             SolverError::NoVersion { program, said } => {
-                write!(f, "`{program} --version` names no version of z3 or cvc5, but says: {said}")
+                write!(f, "`{program} --version` printed no version of z3 or cvc5, but: {said}")
             }
             SolverError::TooOld { program, found, wanted } => {
                 write!(f, "`{program}` has version {found}, which is too old: {wanted} or later is needed")
             }
             SolverError::Late { after } => write!(f, "the solver took longer than {after:?} and has been killed"),
             SolverError::Died { how } => write!(f, "the solver has ended: {how}"),
-            SolverError::Refused { said } => write!(f, "the solver refuses a command: {said}"),
-            SolverError::Nonsense { question, said } => write!(f, "the solver's answer to `{question}` makes no sense: {said}"),
+            SolverError::Refused { said } => write!(f, "the solver rejected a command: {said}"),
+            SolverError::Nonsense { question, said } => write!(f, "the solver's answer to `{question}` is not understood: {said}"),
             SolverError::Transcript { reason } => write!(f, "the transcript cannot be written: {reason}"),
         }
     }

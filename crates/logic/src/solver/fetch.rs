@@ -26,7 +26,7 @@ pub fn fetch(folder: &Path) -> Result<(), String> {
         // What pip has written by then is of no use, and need not be there.
         let _ = std::fs::remove_dir_all(&beside);
         let said = String::from_utf8_lossy(&ran.stderr);
-        return Err(format!("pip cannot fetch {PACKAGE}: {}", said.lines().last().unwrap_or("it does not say why")));
+        return Err(format!("pip cannot fetch {PACKAGE}: {}", said.lines().last().unwrap_or("no reason given")));
     }
     let moved = std::fs::rename(&beside, folder);
     if moved.is_err() {
@@ -36,6 +36,6 @@ pub fn fetch(folder: &Path) -> Result<(), String> {
     if program(folder).is_file() {
         Ok(())
     } else {
-        Err(format!("{} is not there after pip has fetched {PACKAGE}", program(folder).display()))
+        Err(format!("{} is missing after pip has fetched {PACKAGE}", program(folder).display()))
     }
 }

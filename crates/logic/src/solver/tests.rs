@@ -147,14 +147,14 @@ fn the_transcript_runs_again() {
 fn programs_that_misbehave_are_named() {
     for (name, version, then, expected) in [
         ("old", "Z3 version 4.8.7 - 64 bit", "", "has version 4.8.7, which is too old: 4.8.12 or later is needed"),
-        ("other", "cat (GNU coreutils) 9.1", "", "names no version of z3 or cvc5, but says: cat (GNU"),
+        ("other", "cat (GNU coreutils) 9.1", "", "printed no version of z3 or cvc5, but: cat (GNU"),
         ("dies", "Z3 version 4.13.0", "echo oh no >&2; exit 3", "has ended: exit status: 3; it said: oh no"),
         ("mute", "Z3 version 4.13.0", LISTEN, "took longer than 2.06s and has been killed"),
         (
             "babbles",
             "Z3 version 4.13.0",
             &format!("echo maybe; echo heardof-answered-1; {LISTEN}"),
-            "answer to `(check-sat)` makes no sense: maybe",
+            "answer to `(check-sat)` is not understood: maybe",
         ),
         (
             "exhausted",
@@ -162,7 +162,7 @@ fn programs_that_misbehave_are_named() {
             &format!("echo '((x 1) (error \"line 1 column 9: max. resource limit exceeded\")'; echo heardof-answered-1; {LISTEN}"),
             "has been killed",
         ),
-        ("unpaired", "Z3 version 4.13.0", &format!("echo 'sat)'; echo heardof-answered-1; {LISTEN}"), "makes no sense: sat)"),
+        ("unpaired", "Z3 version 4.13.0", &format!("echo 'sat)'; echo heardof-answered-1; {LISTEN}"), "is not understood: sat)"),
     ] {
         let choice = impostor(name, version, then);
         // Only one says nothing, and is waited for until then.
@@ -180,7 +180,7 @@ fn a_missing_program_says_what_to_type() {
     let error = Solver::start(&Choice::At("/nowhere/z3".into()), &Options::default()).expect_err("is not there").to_string();
     assert_eq!(
         error,
-        "the solver `/nowhere/z3` is not on the PATH; two lines install and check it:\n    sudo apt-get install z3\n    \
+        "the solver `/nowhere/z3` is not on the PATH; install and check it with:\n    sudo apt-get install z3\n    \
          /nowhere/z3 --version"
     );
 }

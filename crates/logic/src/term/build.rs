@@ -5,7 +5,7 @@
 use super::{Facts, Fun, Sort, Term, TermNode, Terms, Var};
 
 /// A wrapped sum would be a wrong formula.
-const SMALL: &str = "whoever reads formulas keeps their numbers far below 2^63";
+const SMALL: &str = "the front ends limit numbers in formulas to far below 2^63";
 
 impl Terms {
     /// A truth value.

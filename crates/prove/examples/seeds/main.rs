@@ -114,7 +114,7 @@ fn run(campaign: &Campaign) -> Result<u8, String> {
     let conditions = rows.len();
     rows.retain(|row| !row.proved.is_empty());
     let seconds = started.elapsed().as_secs_f64();
-    println!("{conditions} conditions, {} proved with seed 0 in the order of the text ({seconds:.0} s)", rows.len());
+    println!("{conditions} conditions, {} proved with seed 0 in source order ({seconds:.0} s)", rows.len());
     let variants = variants(campaign);
     let jobs: Vec<(usize, Variant)> = variants.iter().flat_map(|v| (0..rows.len()).map(|k| (k, *v))).collect();
     let varied = Stopwatch::start();

@@ -41,7 +41,7 @@ fn lemmas_become_sentences() {
         ),
         (
             "(assert (set.subset P Q))(assert (> (set.card P) (set.card Q)))".into(),
-            &["whoever is in P is in Q (by assertion 1), so |P| ≤ |Q|", "|Q| < |P|"],
+            &["every process that is in P is in Q (by assertion 1), so |P| ≤ |Q|", "|Q| < |P|"],
         ),
         (format!("{}(assert (forall ((j Pid)) (= (x j) 1)))(assert (= (set.card {same}) 0))", half("P")), &["0 = |A|"]),
     ] {

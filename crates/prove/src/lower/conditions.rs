@@ -130,7 +130,7 @@ impl<'a> Assembly<'a> {
                 vec![Value::Scalar(n), parameters]
             }
             (speaks, _) => {
-                let what = format!("a function that speaks of {speaks:?} has no logic yet");
+                let what = format!("a function over {speaks:?} is unsupported");
                 return (Err(Trouble { at: Pos::default(), what }), vec![]);
             }
         };

@@ -198,7 +198,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             }
             ExprNode::Index(of, i) => {
                 let (of, i) = (self.eval(of)?, self.scalar(i)?);
-                let Value::System(k) = of else { return trouble(e.at, "only a system is indexed") };
+                let Value::System(k) = of else { return trouble(e.at, "only a system can be indexed") };
                 self.state_of(e.at, k, i)?
             }
             ExprNode::Call(name, arguments) => self.free_call(e.at, name, arguments)?,
@@ -219,7 +219,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 let t = self.formula(inner)?;
                 Value::Scalar(self.terms().not(t))
             }
-            ExprNode::Lambda(_) => return trouble(e.at, "a closure stands where a value should"),
+            ExprNode::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
             ExprNode::Struct(name, fields, base) => self.structure(e.at, name, fields, base.as_deref())?,
             ExprNode::Variant(name, fields) => self.variant(e.at, name, fields)?,
             ExprNode::Tuple(items) => Value::Tuple(items.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?),
@@ -376,7 +376,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 }
                 self.assign(of, whole)
             }
-            _ => trouble(place.at, "not a place"),
+            _ => trouble(place.at, "cannot assign to this expression"),
         }
     }
 
@@ -398,7 +398,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                     cases.push(self.bind(at, pattern, value.clone())?);
                 }
                 if self.vars.len() > scope {
-                    return trouble(at, "names in alternatives of a pattern have no logic yet");
+                    return trouble(at, "names in alternatives of a pattern are unsupported");
                 }
                 self.terms().or(cases)
             }
@@ -444,7 +444,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 }
                 self.terms().and(fits)
             }
-            (pattern, value) => return trouble(at, format!("{value:?} against the pattern {pattern:?}")),
+            (pattern, value) => return trouble(at, format!("cannot match {value:?} with the pattern {pattern:?}")),
         })
     }
 

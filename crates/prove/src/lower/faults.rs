@@ -28,7 +28,7 @@ pub(super) fn of(world: &mut World<'_>) -> Lowered<Faults> {
     let mut eval = Eval::new(world);
     let value = eval.call(function, vec![parameters])?;
     match value {
-        Value::Faults(_) if !eval.obligations.is_empty() => trouble(eval.obligations[0].at, "a number of faults that need not be defined"),
+        Value::Faults(_) if !eval.obligations.is_empty() => trouble(eval.obligations[0].at, "the number of faults may be undefined"),
         Value::Faults(faults) => Ok(faults),
         other => trouble(Pos::default(), format!("`faults` gives {other:?}")),
     }

@@ -155,7 +155,7 @@ impl<'a> Eval<'_, 'a> {
             ("map", _) => {
                 let f = lambda(at, arguments, 0)?;
                 let (j, mapped) = self.each(m, |eval, j| eval.apply(at, f, vec![j.payload.clone()]))?;
-                let Some((some, payload)) = mapped.parts(self.terms()) else { return trouble(at, "`map` gives an option") };
+                let Some((some, payload)) = mapped.parts(self.terms()) else { return trouble(at, "`map` needs an option") };
                 let guard = self.terms().and([j.guard, some]);
                 Value::Mailbox(Mailbox { sender: j.sender, guard, payload: Box::new(payload.unwrap_or(Value::Unit)) })
             }
@@ -176,7 +176,7 @@ impl<'a> Eval<'_, 'a> {
                     // Only mutants have these.
                     ("most_often_largest", []) => Choice::MostOften { largest: true },
                     ("min_by_key", _) => Choice::ByKey(lambda(at, arguments, 0)?, Side::Smallest),
-                    _ => return trouble(at, format!("`{name}` of a mailbox has no logic yet")),
+                    _ => return trouble(at, format!("`{name}` of a mailbox is unsupported")),
                 };
                 self.chosen(at, name, full, choice)?
             }

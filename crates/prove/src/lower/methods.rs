@@ -25,7 +25,7 @@ impl<'a> Eval<'_, 'a> {
             Value::Option { .. } | Value::Optional(_) => self.of_option(at, name, of, arguments),
             Value::Struct(..) | Value::Enum(..) => {
                 let algorithm = self.world.algorithm;
-                let Some(function) = algorithm.function(name) else { return trouble(at, format!("`{name}` has no logic yet")) };
+                let Some(function) = algorithm.function(name) else { return trouble(at, format!("`{name}` is unsupported")) };
                 let mut all = vec![of];
                 for e in arguments {
                     all.push(self.eval(e)?);
@@ -45,7 +45,7 @@ impl<'a> Eval<'_, 'a> {
 
     fn of_context(&mut self, at: Pos, name: &str) -> Lowered<Value> {
         let Some(me) = self.me else { return trouble(at, "no context here") };
-        let step = |what: &str| me.step.map_or_else(|| trouble(at, format!("a {what} in `init` has no logic yet")), Ok);
+        let step = |what: &str| me.step.map_or_else(|| trouble(at, format!("a {what} in `init` is unsupported")), Ok);
         Ok(match name {
             "id" => Value::Scalar(me.id),
             "n" => Value::Scalar(self.terms().n()),
@@ -67,7 +67,7 @@ impl<'a> Eval<'_, 'a> {
                 None => Value::none(self.terms()),
             },
             "processes" => Value::Set(Some(self.terms().universe())),
-            _ => return trouble(at, format!("`{name}` of a context has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of a context is unsupported")),
         })
     }
 
@@ -132,7 +132,7 @@ impl<'a> Eval<'_, 'a> {
                 self.merged(at, some, Some(of), other)?
             }
             ("min" | "max", _) => self.of_plain(at, name, of, arguments)?,
-            _ => return trouble(at, format!("`{name}` of an option has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of an option is unsupported")),
         })
     }
 
@@ -160,7 +160,7 @@ impl<'a> Eval<'_, 'a> {
         let terms = self.terms();
         let sort = terms.sort(element);
         if sort.set().is_none() {
-            return trouble(at, format!("sets of {sort} have no logic yet"));
+            return trouble(at, format!("sets of {sort} are unsupported"));
         }
         let one = terms.singleton(element, sort);
         Ok(Value::Set(match (set, name) {
@@ -201,7 +201,7 @@ impl<'a> Eval<'_, 'a> {
                 }
             }
             "filter" | "any" | "all" | "count" => self.over_set(at, name, set, arguments)?,
-            _ => return trouble(at, format!("`{name}` of a set has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of a set is unsupported")),
         })
     }
 
@@ -239,7 +239,7 @@ impl<'a> Eval<'_, 'a> {
             "contains" | "any" => Value::Scalar(self.terms().bool(false)),
             "union" | "join" => self.only(at, arguments)?,
             "intersection" | "difference" | "filter" => Value::Set(None),
-            _ => return trouble(at, format!("`{name}` of a set has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of a set is unsupported")),
         })
     }
 
@@ -271,13 +271,13 @@ impl<'a> Eval<'_, 'a> {
                 Ok(Value::Scalar(self.here(first)))
             }
             ("rotate" | "rotate_from" | "successor", _) => self.rotated(at, name, of, arguments),
-            _ => trouble(at, format!("`{name}` has no logic yet")),
+            _ => trouble(at, format!("`{name}` is unsupported")),
         }
     }
 
     /// Rotations are arbitrary functions of what they start from, and of how many processes are on the ring if not all: from 1 to n.
     fn rotated(&mut self, at: Pos, name: &str, of: Value, arguments: &'a [Expr]) -> Lowered<Value> {
-        let Some((ring, others)) = arguments.split_last() else { return trouble(at, format!("`{name}` of how many processes?")) };
+        let Some((ring, others)) = arguments.split_last() else { return trouble(at, format!("`{name}` needs the number of processes")) };
         let mut from = vec![self.as_scalar(at, of)?];
         for e in others {
             from.push(self.scalar(e)?);
@@ -288,7 +288,7 @@ impl<'a> Eval<'_, 'a> {
         let mut sorts = [first, Sort::Process][..from.len().min(2)].to_vec();
         if ring != n {
             if !self.world.terms.fits(ring, Sort::Int) {
-                return trouble(at, format!("`{name}` on a ring of as many processes as phases has no logic yet"));
+                return trouble(at, format!("`{name}` on a ring whose size is a phase number is unsupported"));
             }
             let terms = self.terms();
             let one = terms.int(1);
@@ -332,11 +332,11 @@ impl<'a> Eval<'_, 'a> {
     /// What the text of `coordinator` says of a phase.
     pub(super) fn coordinator_text(&mut self, phase: Term) -> Lowered<Term> {
         let algorithm = self.world.algorithm;
-        let Some(function) = &algorithm.coordinator else { return trouble(Pos::default(), "the rotation has no logic") };
+        let Some(function) = &algorithm.coordinator else { return trouble(Pos::default(), "rotation is not modelled") };
         let rotates =
             |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if matches!(name.as_str(), "rotate" | "rotate_from" | "successor"));
         if function.body.as_ref().is_ok_and(|body| body.any(&rotates)) {
-            return trouble(Pos::default(), "rotations are not followed");
+            return trouble(Pos::default(), "the prover does not model rotations");
         }
         self.coordinator_by(function, phase)
     }

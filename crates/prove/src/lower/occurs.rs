@@ -64,7 +64,7 @@ pub(super) fn holders(
                 fields.into_iter().try_for_each(|(v, (_, s))| holders(terms, v, s, wanted, (process, some), out))?;
             }
         }
-        _ => return Err(format!("which {wanted} occur in {sort} has no logic yet")),
+        _ => return Err(format!("finding the {wanted} that occur in {sort} is unsupported")),
     }
     Ok(())
 }

@@ -211,7 +211,7 @@ impl<'a> Eval<'_, 'a> {
                 let mark = self.assume(inside);
                 let message = self.apply(at, lambda(at, arguments, 1)?, vec![Value::Scalar(receiver)])?;
                 self.release(mark);
-                let Some((some, message)) = message.parts(self.terms()) else { return trouble(at, "`each` gives an option") };
+                let Some((some, message)) = message.parts(self.terms()) else { return trouble(at, "`each` needs an option") };
                 Ok(Value::Outbox { sent: self.terms().and([inside, some]), message: message.map(Box::new) })
             }
             "implies" => self.implication(at, arguments),
@@ -227,7 +227,7 @@ impl<'a> Eval<'_, 'a> {
                     return self.calculation(at, &word, calculation);
                 }
                 let algorithm = self.world.algorithm;
-                let Some(function) = algorithm.function(name) else { return trouble(at, format!("`{name}` has no logic yet")) };
+                let Some(function) = algorithm.function(name) else { return trouble(at, format!("`{name}` is unsupported")) };
                 let arguments = arguments.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?;
                 self.call(function, arguments)
             }
@@ -294,7 +294,7 @@ impl<'a> Eval<'_, 'a> {
         let terms = self.terms();
         let sort = terms.sort(*first);
         if sort.set().is_none() {
-            return trouble(at, format!("sets of {sort} have no logic yet"));
+            return trouble(at, format!("sets of {sort} are unsupported"));
         }
         let variable = terms.variable("e", sort);
         let e = terms.var(variable);

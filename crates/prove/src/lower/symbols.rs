@@ -66,7 +66,7 @@ impl Symbols {
             },
             Data::Set(element) => match scalar(element) {
                 Some(sort @ (Sort::Process | Sort::Value)) => Symbols::Set(symbol(name, sort.set().ok_or("no sets of these")?)),
-                _ => return Err(format!("sets of {element} have no logic yet")),
+                _ => return Err(format!("sets of {element} are unsupported")),
             },
             Data::Tuple(sorts) => {
                 let part = |(k, sort)| Symbols::declare(terms, (&format!("{name}_{k}"), prime), sort, of);
@@ -90,7 +90,7 @@ impl Symbols {
                 }
                 Symbols::Enum(type_name, tag, families)
             }
-            _ => return Err(format!("{data} has no logic yet")),
+            _ => return Err(format!("{data} is unsupported")),
         })
     }
 

@@ -135,7 +135,7 @@ impl<'a> Eval<'_, 'a> {
                 self.ranging(at, name == "exists_phase", variable, among, l)?
             }
             ("exists_value" | "forall_value", _) => self.over_values(at, name == "exists_value", place, lambda(at, arguments, 0)?)?,
-            _ => return trouble(at, format!("`{name}` of a system has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of a system is unsupported")),
         })
     }
 
@@ -154,7 +154,7 @@ impl<'a> Eval<'_, 'a> {
         let terms = self.terms();
         let sort = terms.sort(t);
         if sort.set().is_none() {
-            return trouble(at, format!("sets of {sort} have no logic yet"));
+            return trouble(at, format!("sets of {sort} are unsupported"));
         }
         let element = terms.variable("v", sort);
         let v = terms.var(element);
@@ -197,7 +197,7 @@ impl<'a> Eval<'_, 'a> {
     fn over_values(&mut self, at: Pos, exists: bool, place: Place, l: &'a Lambda) -> Lowered<Value> {
         let Some(wanted) = l.sorts.first() else { return trouble(at, "the sorts are not inferred") };
         let Some(sort) = super::symbols::scalar(wanted) else {
-            return trouble(at, format!("quantifiers over {wanted} have no logic yet"));
+            return trouble(at, format!("quantifiers over {wanted} are unsupported"));
         };
         let variable = self.variables(l, sort)[0];
         let v = self.terms().var(variable);
@@ -284,7 +284,7 @@ impl<'a> Eval<'_, 'a> {
             ("kernel_before", []) => Value::Set(Some(self.kernel_at(ho.place)?)),
             ("uniform", []) => Value::Scalar(self.uniform(ho)?),
             ("min_len", []) => Value::Scalar(self.least(ho)?),
-            _ => return trouble(at, format!("`{name}` of heard-of sets has no logic yet")),
+            _ => return trouble(at, format!("`{name}` of heard-of sets is unsupported")),
         })
     }
 

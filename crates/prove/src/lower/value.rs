@@ -228,7 +228,7 @@ pub(super) fn equal(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
         (Value::Set(Some(a)), Value::Set(Some(b))) => terms.eq(*a, *b),
         (Value::Set(Some(set)), Value::Set(None)) | (Value::Set(None), Value::Set(Some(set))) => is_empty(terms, *set),
         (Value::Set(None), Value::Set(None)) => terms.bool(true),
-        _ => return Err(format!("{a:?} compared with {b:?}")),
+        _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })
 }
 
@@ -261,7 +261,7 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
                 terms.and([not_x, *y])
             }
             sort if sort.is_number() => terms.lt(*x, *y),
-            sort => return Err(format!("elements of {sort} have no order in logic")),
+            sort => return Err(format!("elements of {sort} have no order in the prover")),
         },
         (Value::Option { .. } | Value::Optional(_), Value::Option { .. } | Value::Optional(_)) => {
             let ((x, vx), (y, vy)) = (a.parts(terms).ok_or("not an option")?, b.parts(terms).ok_or("not an option")?);
@@ -290,7 +290,7 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
             }
             terms.or(parts)
         }
-        _ => return Err(format!("{a:?} compared with {b:?}")),
+        _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })
 }
 

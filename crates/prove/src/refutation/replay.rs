@@ -149,5 +149,5 @@ fn at(p: Pid) -> Element {
 }
 
 fn parsed(text: &str, sort: &Sort) -> Result<Datum, String> {
-    Datum::parse(text, sort).map_err(|e| format!("`{text}` is no value of the program: {e}"))
+    Datum::parse(text, sort).map_err(|e| format!("`{text}` is not a value of the program: {e}"))
 }

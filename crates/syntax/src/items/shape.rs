@@ -77,7 +77,7 @@ impl Shape {
         }
         for param in &input.generics.params {
             if let GenericParam::Lifetime(lifetime) = param {
-                errors.add(lifetime, "a value of the language borrows nothing", "own the data: `String`, `Set<T>`, `Map<K, V>`");
+                errors.add(lifetime, "a value of the language cannot borrow", "own the data: `String`, `Set<T>`, `Map<K, V>`");
                 return None;
             }
         }

@@ -165,10 +165,10 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
     standard::expand(&mut item, errors);
     NoCfg(errors).visit_item_trait(&item);
     if take_native(&mut item.attrs, errors).is_some() {
-        errors.add(&item.ident, "a problem is never native", "write `#[native(\"why\")]` on single functions of it");
+        errors.add(&item.ident, "a problem cannot be native", "write `#[native(\"why\")]` on single functions of it");
     }
     if !item.generics.params.is_empty() {
-        errors.add(&item.generics, "a problem has no parameters", "use associated types");
+        errors.add(&item.generics, "a problem cannot have generic parameters", "use associated types");
     }
     let mut parts: Vec<Part> = vec![];
     for function in &mut item.items {
@@ -192,7 +192,7 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
 
 fn of_a_problem(mark: &Mark, sig: &Signature, has_body: bool, errors: &mut Errors) -> bool {
     if let Some(round) = mark.kind.rounds().first() {
-        errors.add(round, "a problem knows no rounds", "say it in the `#[spec]` block of an algorithm");
+        errors.add(round, "a problem cannot refer to rounds", "state it in the `#[spec]` block of an algorithm");
         return false;
     }
     if !has_body {

@@ -84,7 +84,7 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
         let output = marked(&field.attrs, "output", errors);
         let ghost = marked(&field.attrs, "ghost", errors);
         if output && ghost {
-            let help = "an output is reported by the node, a ghost is not there: delete one of the two";
+            let help = "a node reports an output, but a ghost field is only for the specification: delete one of the two";
             errors.add(&field.ident, "a field is `#[output]` and `#[ghost]`", help);
         }
         let named = |ident: Ident| StateField { name: ident.unraw().to_string(), ident, ty: field.ty.clone(), output, ghost };

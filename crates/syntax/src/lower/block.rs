@@ -96,7 +96,7 @@ impl Lower<'_> {
             },
             Expr::Index(_) => Err(reject::place("an assignment to an element is outside the subset")),
             e => match self.root(e) {
-                None => Err(reject::place("this is not a place of the state")),
+                None => Err(reject::place("this expression cannot be assigned to")),
                 Some((name, Variable::Value, _)) => Err(reject::place(format!("`{name}` may be a reference to something else"))),
                 Some((name, Variable::Unknown, _)) => Ok(name),
                 Some((name, _, k)) if k < self.floor => {

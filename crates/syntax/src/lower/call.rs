@@ -102,7 +102,7 @@ impl Lower<'_> {
             }
             Some(Sibling::Marked) => {
                 let help = "move the formula into an unmarked function of the block and call that from both";
-                self.errors.add(&e.func, format!("`{name}` is marked: it is a formula of its own"), help);
+                self.errors.add(&e.func, format!("`{name}` is marked, so it cannot be called"), help);
             }
             None if builtins::COMPOSITION.contains(&name) => {
                 let (message, help) = reject::composition();
@@ -123,7 +123,7 @@ impl Lower<'_> {
     /// `f(..)`, `module::f(..)`: a `#[pure]` helper, whose text its hidden twin knows.
     fn helper_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         if self.rules.item == Item::Helper && name == self.own && path.path.segments.len() == 1 {
-            let help = format!("say it with `all`, `any`, `count`, `map` or a quantifier, or {NATIVE}");
+            let help = format!("express it with `all`, `any`, `count`, `map` or a quantifier, or {NATIVE}");
             self.errors.add(&e.func, "recursion is outside the subset", help);
         }
         let mut hidden = without_arguments(&path.path);
@@ -217,7 +217,7 @@ impl Lower<'_> {
     /// `|x, (a, _)| body`
     fn closure(&mut self, e: &ExprClosure, arity: usize) -> String {
         if let Some(word) = e.capture.as_ref().map(ToTokens::to_token_stream) {
-            self.errors.add(word, "`move` is outside the subset", "delete it: values are values");
+            self.errors.add(word, "`move` is outside the subset", "delete it: closures of the language need no ownership");
         }
         if let Some(word) = e.asyncness.as_ref().map(ToTokens::to_token_stream) {
             self.errors.add(word, "`async` and `await` are outside the subset", "delete it");
@@ -239,7 +239,7 @@ impl Lower<'_> {
         match pat {
             Pat::Type(typed) => plain("typed", [self.pattern(&typed.pat), quoted(&tidy(typed.ty.to_token_stream()))]),
             Pat::Ident(ident) if ident.mutability.is_some() => {
-                self.errors.add(pat, "a parameter that changes is outside the subset", "delete `mut` and compute a new value");
+                self.errors.add(pat, "a mutable parameter is outside the subset", "delete `mut` and compute a new value");
                 let name = self.name(&ident.ident);
                 self.scope.push((name.clone(), Variable::Unknown));
                 name

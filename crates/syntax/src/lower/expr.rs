@@ -119,8 +119,8 @@ impl Lower<'_> {
         if let Some(k) = name.as_ref().and_then(|n| self.variable(n)) {
             let (name, variable) = self.scope[k].clone();
             if variable == Variable::Reference {
-                let help = format!("write `{name}.clone()` for its value, `&*{name}` to lend it");
-                self.errors.add(e, format!("`{name}` alone is a reference through which it can change"), help);
+                let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
+                self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
             }
             return name;
         }

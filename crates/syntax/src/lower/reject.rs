@@ -19,12 +19,12 @@ fn outside(what: &str, help: &str) -> Words {
 pub fn expression(e: &Expr) -> Words {
     match e {
         Expr::ForLoop(_) | Expr::While(_) | Expr::Loop(_) => {
-            outside("loops are", "ask the collection: `all`, `any`, `count`, `filter`, `map`, `Map::on(&set, |k| ..)`")
+            outside("loops are", "use a method of the collection: `all`, `any`, `count`, `filter`, `map`, `Map::on(&set, |k| ..)`")
         }
         Expr::Return(_) => outside("`return` is", "make it the last expression, with `if .. { .. } else { .. }`"),
         Expr::Break(_) | Expr::Continue(_) => outside("`break` and `continue` are", "write `if .. { .. } else { .. }`"),
         Expr::Try(_) => outside("`?` is", "write `if let Some(v) = .. { .. } else { .. }`"),
-        Expr::Cast(_) => outside("casts are", "counts, rounds and indices are all `usize`: declare the field so"),
+        Expr::Cast(_) => outside("casts are", "counts, rounds and indices are all `usize`: declare the field as `usize`"),
         Expr::Macro(e) => macro_call(&e.mac),
         Expr::Unsafe(_) => outside("`unsafe` is", ""),
         Expr::Async(_) | Expr::Await(_) => {
@@ -36,7 +36,7 @@ pub fn expression(e: &Expr) -> Words {
         Expr::Closure(_) => {
             outside("a closure as a value is", "write it as an argument: `mailbox.count(|m| ..)`; shared logic goes to a `#[pure] fn`")
         }
-        Expr::Let(_) => words("`let` stands for a condition only in an `if`", "write `if let .. = .. { .. } else { .. }`, or a `match`"),
+        Expr::Let(_) => words("`let` can be a condition only in an `if`", "write `if let .. = .. { .. } else { .. }`, or a `match`"),
         Expr::Block(_) => outside("labelled blocks are", "write `if .. { .. } else { .. }`"),
         Expr::Const(_) => outside("`const` blocks are", "write the number, or a field of the parameters"),
         Expr::Infer(_) => words("`_` is not a value", "write the value"),
@@ -49,7 +49,7 @@ pub fn literal(lit: &Lit) -> Words {
     match lit {
         Lit::Float(_) => outside("floating point is", "scale to natural numbers: `3 * len > 2 * n` instead of `len > 0.66 * n`"),
         Lit::Str(_) | Lit::ByteStr(_) | Lit::CStr(_) | Lit::Char(_) | Lit::Byte(_) => {
-            outside("strings and characters are", "keep a number or an enum")
+            outside("strings and characters are", "use a number or an enum")
         }
         _ => outside("this literal is", ""),
     }
@@ -68,9 +68,9 @@ pub fn macro_call(mac: &Macro) -> Words {
         "matches" => "write `match e { pattern => true, _ => false }`",
         "vec" => "write `Set::of([a, b])` or `Set::new()`",
         "todo" | "unimplemented" => "write the value",
-        "panic" | "unreachable" => "say what happens: `silent()`, or leave the state as it is",
-        "format" | "concat" | "stringify" => "strings are outside the subset: keep a number or an enum",
-        _ => "write what it stands for",
+        "panic" | "unreachable" => "handle the case: `silent()`, or leave the state as it is",
+        "format" | "concat" | "stringify" => "strings are outside the subset: use a number or an enum",
+        _ => "write the code that it expands to",
     };
     outside(&format!("the macro `{name}!` is"), help)
 }
@@ -84,7 +84,7 @@ pub fn place(message: impl Into<String>) -> Words {
 pub fn path(name: &Name) -> Words {
     match name {
         Name::Constant(name) => words(
-            format!("the constant `{name}` is outside the subset: the text would not know its value"),
+            format!("the constant `{name}` is outside the subset: the tools cannot read its value"),
             "write the number, or make it a field of the parameters: `ctx.parameters().limit`",
         ),
         Name::Some | Name::Result(_) | Name::Builtin(_) | Name::Own(_) | Name::Associated(..) | Name::Standard(_) | Name::Qualified => {

@@ -283,10 +283,10 @@ fn outside_the_subset() {
     refused("let a;", "`let` without a value is outside the subset");
     refused("0..1", "ranges are outside the subset");
     refused("[1, 2]", "array literals are outside the subset");
-    refused("LIMIT", "the constant `LIMIT` is outside the subset: the text would not know its value");
-    refused("usize::MAX", "the constant `usize::MAX` is outside the subset: the text would not know its value");
+    refused("LIMIT", "the constant `LIMIT` is outside the subset: the tools cannot read its value");
+    refused("usize::MAX", "the constant `usize::MAX` is outside the subset: the tools cannot read its value");
     refused("mailbox.count(move |m| true)", "`move` is outside the subset");
-    refused("mailbox.count(|mut m| true)", "a parameter that changes is outside the subset");
+    refused("mailbox.count(|mut m| true)", "a mutable parameter is outside the subset");
     refused("mailbox.count(|m, n| true)", "a closure with 1 parameter is expected here");
     refused("mailbox.count(good)", "`count` takes a closure here");
     refused("mailbox.count()", "`count` of the language does not take these arguments");
@@ -318,7 +318,7 @@ fn outside_the_subset() {
 
 #[test]
 fn changes_behind_references_are_refused() {
-    let alias = "`p` alone is a reference through which it can change";
+    let alias = "`p` alone is a mutable reference";
     refused("let q = p;", alias);
     refused("let mut q = if p.a { p } else { p.b };", alias);
     refused("let q = &mut p.x;", "`&mut` is outside the subset");
@@ -329,8 +329,8 @@ fn changes_behind_references_are_refused() {
     refused("p.a.is_some_and(|v| { p.x = v; true });", "`p` changes inside an expression");
     refused("let y = { p.x = 1; 2 };", "`p` changes inside an expression");
     refused("if { p.x = 1; true } { }", "`p` changes inside an expression");
-    refused("mailbox.min().insert(1);", "this is not a place of the state");
-    refused("p.log.get(&1).insert(1);", "this is not a place of the state");
+    refused("mailbox.min().insert(1);", "this expression cannot be assigned to");
+    refused("p.log.get(&1).insert(1);", "this expression cannot be assigned to");
 }
 
 #[test]
@@ -339,7 +339,7 @@ fn functions_must_not_change_what_they_are_given() {
         let (_, _, errors) = lower(Item::Helper, sig, "1", &[]);
         assert_eq!(errors.messages()[0].lines().next(), Some(message), "{sig}");
     };
-    check("fn f(p: &mut X)", "a function that changes what it is given is not pure");
+    check("fn f(p: &mut X)", "a function that changes its argument is not pure");
     check("fn f(&mut self)", "a method that changes `self` is not pure");
     check("fn f((a, b): (V, V))", "a pattern as a parameter is outside the subset");
     let (_, _, errors) = lower(Item::Helper, "fn f(a: usize) -> usize", "f(a)", &[]);

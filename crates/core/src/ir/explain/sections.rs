@@ -227,7 +227,7 @@ pub(super) fn legend(listing: &mut Listing) {
         ("⁰", "x⁰: the value at the start"),
         ("′", "x′: the value one round later"),
         ("coin_", "coin_p: the coin of p in this round"),
-        ("K(<r)", "K(<r): the processes that everybody heard in every earlier round"),
+        ("K(<r)", "K(<r): the processes that all processes heard in every earlier round"),
         ("∈ K\n", "K: the kernel of this round, ∩ HO(p)"),
         ("state_", "state_p: all variables of p"),
     ];

@@ -60,7 +60,7 @@ impl<'a> Inference<'a> {
             return self.fail(format!("this `{of}` lacks the field `{name}`; write its value"));
         }
         match fields.iter().enumerate().find(|(k, (name, _))| fields[..*k].iter().any(|(n, _)| n == name)) {
-            Some((_, (name, _))) => self.fail(format!("the field `{name}` is there twice; delete one of the two")),
+            Some((_, (name, _))) => self.fail(format!("the field `{name}` appears twice; delete one of the two")),
             None => Ok(()),
         }
     }

@@ -91,7 +91,7 @@ impl Inference<'_> {
 
     fn user_function(&mut self, name: &str, receiver: Option<&Ty>, args: &[Arg]) -> Inferred<Ty> {
         let Some(signature) = self.signatures.get(name) else {
-            return self.fail(format!("`{name}` has no text; write `#[pure]` on it"));
+            return self.fail(format!("the tools cannot read `{name}`; write `#[pure]` on it"));
         };
         let Signature { params, result, .. } = signature.clone().fresh(&mut self.solver);
         let args = (0..args.len()).map(|k| self.value(name, args, k)).collect::<Inferred<Vec<_>>>()?;

@@ -189,7 +189,7 @@ fn sorts_that_do_not_fit() {
         (op@3:3 + (tuple@3:9 y) 1) ! 3:9 `y` is not bound
         (index@1:1 s n) ! 1:1 `usize` and `Pid` are different types
         (index@1:1 mailbox (method id ctx)) ! 1:1 `Mailbox<(u64, Option<Phase>)>` and `System` are different types
-        (call@5:5 third n) ! 5:5 `third` has no text; write `#[pure]` on it
+        (call@5:5 third n) ! 5:5 the tools cannot read `third`; write `#[pure]` on it
         (call@5:5 half n n) ! 5:5 `half` takes 1 arguments, not 2
         (call@5:5 half true) ! 5:5 `usize` and `bool` are different types
         (method@6:1 vote_of (field p vote)) ! 6:1 an option has no `vote_of`
@@ -216,7 +216,7 @@ fn sorts_that_do_not_fit() {
         (match@9:1 (field p kind) (arm (pv Kind::Busy ((9 v))) v)) ! 9:1 `Kind::Busy` has no field `9`
         (block (let@9:1 (tp a b c) (tuple 1 2)) a) ! 9:1 `(usize, usize)` and `(?, ?, ?)` are different types
         (set@9:1 (field p x) true) ! 9:1 `u64` and `bool` are different types
-        (block@1:1 (lam (x) x)) ! 1:1 a closure stands where a value should
+        (block@1:1 (lam (x) x)) ! 1:1 expected a value, found a closure
         (call@1:1 to n 1) ! 1:1 `usize` and `Pid` are different types
         ",
     );

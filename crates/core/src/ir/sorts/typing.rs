@@ -137,9 +137,9 @@ impl<'a> Inference<'a> {
             let message = match (demanded.is, &ty) {
                 (_, Ty::Var(_)) | (Demand::Number, Ty::Nat | Ty::Word(_)) => return None,
                 (Demand::Value, ty) if ty.is_value() => return None,
-                (Demand::Value, _) => format!("the `{ty}` that a function is given can be asked, and not kept as a value"),
+                (Demand::Value, _) => format!("a `{ty}` argument can be queried, but not used as a value"),
                 (Demand::Number, _) => format!("`{ty}` is not a number"),
-                (Demand::Order, ty) if !ty.is_value() => format!("the `{ty}` that a function is given has no order"),
+                (Demand::Order, ty) if !ty.is_value() => format!("a `{ty}` argument has no order"),
                 (Demand::Order, _) => {
                     let name = unordered(&self.solver.sort(&ty, &self.structs)?, &written.generics)?;
                     format!("`{name}` has no order; write `{name}: Value + Ord`")

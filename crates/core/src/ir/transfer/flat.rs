@@ -31,7 +31,7 @@ impl<'a> Flattener<'a> {
 
     fn helper(&mut self, function: &'a Function, args: Vec<Expr>) -> Result<Expr, String> {
         if self.depth == DEEPEST || function.params.len() != args.len() {
-            return Err(format!("`{}` cannot be put in its place", function.name));
+            return Err(format!("`{}` cannot be inlined", function.name));
         }
         self.depth += 1;
         let result = self.body(function, function.params.iter().cloned().zip(args).collect());
@@ -63,8 +63,8 @@ impl<'a> Flattener<'a> {
             }
             ExprNode::Lambda(l) => ExprNode::Lambda(self.lambda(l, scope)?),
             ExprNode::Block(items) => return self.block(items, scope),
-            ExprNode::Match(..) | ExprNode::LetCond(..) => return Err("it takes a value apart, which is not followed".into()),
-            ExprNode::Set(..) | ExprNode::Let(..) => return Err("it has statements, which are not followed".into()),
+            ExprNode::Match(..) | ExprNode::LetCond(..) => return Err("it destructures a value, which is not analysed".into()),
+            ExprNode::Set(..) | ExprNode::Let(..) => return Err("it has statements, which are not analysed".into()),
             _ => {
                 let mut copy = e.clone();
                 for (target, child) in copy.children_mut().into_iter().zip(e.children()) {
@@ -79,7 +79,7 @@ impl<'a> Flattener<'a> {
         let (mut scope, mut params) = (scope.clone(), vec![]);
         for (pattern, _) in &l.params {
             let Pat::Bind(name) = pattern else {
-                return Err("it takes a value apart, which is not followed".into());
+                return Err("it destructures a value, which is not analysed".into());
             };
             self.names += 1;
             // No name of the text has this mark.
@@ -96,7 +96,7 @@ impl<'a> Flattener<'a> {
         let mut scope = scope.clone();
         for item in before {
             let ExprNode::Let(Pat::Bind(name), value) = &item.node else {
-                return Err("it has statements, which are not followed".into());
+                return Err("it has statements, which are not analysed".into());
             };
             let value = self.expr(value, &scope)?;
             scope.insert(name.clone(), value);

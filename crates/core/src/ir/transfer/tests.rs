@@ -54,8 +54,8 @@ fn properties_of_one_state() {
         (method forall_pairs s (lam (i j) (op == (field (index s i) x) (field (index s j) x)))) ⟼ it compares `x` of processes that may be in different rounds
         (method forall_pairs s (lam (i j) (op == (field (index s i) vote) (field (index s j) vote)))) ⟼ local
         (method forall_pairs s (lam (i j) (op == (index s i) (index s j)))) ⟼ it compares whole states of processes that may be in different rounds
-        (method forall s (lam (i) (op > (method round s) 0))) ⟼ it speaks of one moment for all processes: `round`
-        (method forall s (lam (i) (op == i (method coordinator s)))) ⟼ it speaks of one moment for all processes: `coordinator`
+        (method forall s (lam (i) (op > (method round s) 0))) ⟼ it refers to one moment for all processes: `round`
+        (method forall s (lam (i) (op == i (method coordinator s)))) ⟼ it refers to one moment for all processes: `coordinator`
         (method forall_pairs s (lam (i j) (call implies (op && (method is_some (field (index s i) decision)) (method is_some (field (index s j) decision))) (op == (field (index s i) decision) (field (index s j) decision))))) ⟼ outputs decision
         (method forall_pairs s (lam (i j) (op || (method is_none (method decided (index s i))) (op || (method is_none (method decided (index s j))) (op == (method decided (index s i)) (method decided (index s j))))))) ⟼ outputs decision
         (method forall_pairs s (lam (i j) (op == (field (index s i) decision) (field (index s j) decision)))) ⟼ an output that is not set yet may make it false
@@ -69,8 +69,8 @@ fn properties_of_one_state() {
         (op <= (method count s (lam (i) (method is (field (index s i) decision) 1))) (op / (method n s) 2)) ⟼ outputs decision
         (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (v) (method is_none_or (field (index s j) decision) (lam (w) (op == v w))))))) ⟼ outputs decision
         (method exists s (lam (i) (method is_some (field (index s i) decision)))) ⟼ an output that is not set yet may make it false
-        (method exists_value s (lam (v) (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (w) (op == v w))))))) ⟼ it speaks of one moment for all processes: `exists_value`
-        (method forall s (lam (i) (match (field (index s i) decision) (arm _ true)))) ⟼ it takes a value apart, which is not followed
+        (method exists_value s (lam (v) (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (w) (op == v w))))))) ⟼ it refers to one moment for all processes: `exists_value`
+        (method forall s (lam (i) (match (field (index s i) decision) (arm _ true)))) ⟼ it destructures a value, which is not analysed
     "#;
     check(&algorithm(), &SpecKind::Property, Speaks::State, table);
 }
@@ -79,7 +79,7 @@ fn properties_of_one_state() {
 fn properties_of_a_round() {
     let table = "
         (method forall new (lam (i) (op >= (field (index new i) x) (field (index old i) x)))) ⟼ local
-        (method forall_pairs new (lam (i j) (op >= (field (index new i) x) (field (index old j) x)))) ⟼ it speaks of a round that several processes take at once
+        (method forall_pairs new (lam (i j) (op >= (field (index new i) x) (field (index old j) x)))) ⟼ it refers to a round that several processes take at once
     ";
     check(&algorithm(), &SpecKind::Property, Speaks::Step, table);
 }
@@ -109,7 +109,7 @@ fn what_holds_before_one_round_only() {
     let mut a = algorithm();
     a.rounds.push(a.rounds[0].clone());
     check(&a, &SpecKind::Invariant(Boundary::Always), Speaks::State, &format!("{agree} ⟼ outputs decision"));
-    let later = "it holds before some rounds of a phase, and processes are before different ones";
+    let later = "it holds before some rounds of a phase, and processes may be in different ones";
     check(&a, &SpecKind::Invariant(Boundary::Phase), Speaks::State, &format!("{agree} ⟼ {later}"));
     let local = "(method forall s (lam (i) (op > (field (index s i) x) 0))) ⟼ local";
     check(&a, &SpecKind::Invariant(Boundary::Phase), Speaks::State, local);
@@ -141,8 +141,8 @@ fn what_relies_on_outputs_that_are_handed_on() {
         (method forall s (lam (i) (op > (field (index s i) x) 0))) ⟼ local
         "
     );
-    let late = "nothing says that `decision` is the same for all, and a process that comes late may be told that of another. The commands tell it \
-        nothing; for a driver of your own write `const TRANSFERABLE: bool = false`";
+    let late = "no property states that `decision` is the same at all processes, and a late process may be sent the output of another. \
+        The commands do not forward it; for a driver of your own write `const TRANSFERABLE: bool = false`";
     let (kind, speaks) = (SpecKind::Property, Speaks::State);
     check(&handing_on(&[]), &kind, speaks, &table.replace("LATE", late));
     check(&Algorithm { transferable: false, ..handing_on(&[]) }, &kind, speaks, &format!("{UNIQUE} ⟼ outputs decision"));

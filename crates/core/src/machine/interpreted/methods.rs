@@ -29,7 +29,7 @@ pub(super) fn option(d: Option<Datum>) -> Val {
 /// Of the states of a system that of `p`, if it has one.
 pub(super) fn state(system: &SystemData, states: &[Datum], p: Pid) -> Step<Datum> {
     if system.byzantine.contains(&p) {
-        return wrong(format!("{p} does not follow the text: it has no state"));
+        return wrong(format!("{p} is Byzantine: it has no state"));
     }
     of_process(states, p).cloned()
 }

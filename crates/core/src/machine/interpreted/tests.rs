@@ -292,12 +292,12 @@ fn what_has_not_the_sort_is_stuck_and_says_so() {
     let table = [
         ("(not 1)", "Data(Nat(1)) is not a condition"),
         ("(op + true 1)", "Data(Bool(true)) is not a number"),
-        ("(op == 1 true)", "1 compared with true"),
+        ("(op == 1 true)", "cannot compare 1 with true"),
         ("(field p y)", "has no field `y`"),
         ("y", "`y` is not bound"),
         ("(set y 1)", "`y` is not bound"),
-        ("(set (index s (method id ctx)) p)", "not a place"),
-        ("(index p (method id ctx))", "only a system is indexed"),
+        ("(set (index s (method id ctx)) p)", "cannot assign to this expression"),
+        ("(index p (method id ctx))", "only a system can be indexed"),
         ("(call third 1)", "unknown function `third`"),
         ("(call half 1 2)", "`half` takes 1 arguments, not 2"),
         ("(method pop (field p seen))", "a set has no `pop`"),
@@ -375,7 +375,7 @@ fn specifications_speak_of_processes_that_follow_the_text() {
         assert_eq!(machine.holds(0, Subject::State(&system)), Ok(wanted), "{body}");
     }
     let one = with_spec(Speaks::State, "(fn f (s) (op == (field (index s (method successor (method coordinator s) (method n s))) x) 5))");
-    assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Sort(why)) if why.contains("p3 does not follow the text")));
+    assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Sort(why)) if why.contains("p3 is Byzantine")));
     let heard = HeardOfData { active: pids(&[0, 1, 2]), byzantine: pids(&[3]), heard: vec![pids(&[0, 3]); 4], ..heard() };
     assert_eq!((heard.kernel(), heard.min_len()), (pids(&[0, 3]), 2));
 }
