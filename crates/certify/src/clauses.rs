@@ -188,8 +188,8 @@ impl Clauses {
         }
         Ok(functor)
     }
-    /// Of `{v | ∃i. φ(i) ∧ f(i) = v}`, for a process i and another v that neither φ nor f speaks of: the binder of i, φ(i) and f(i). Then
-    /// everybody's value is in the set, and the set has at most as many elements as `{i | φ(i)}`.
+    /// Of `{v | ∃i. φ(i) ∧ f(i) = v}`, for a process i and another v that neither φ nor f mentions: the binder of i, φ(i) and f(i). Then
+    /// the value of every such process is in the set, and the set has at most as many elements as `{i | φ(i)}`.
     fn image(&self, binders: &[Term], body: &Term) -> Option<(Term, Term, Term)> {
         let v = binders.last()?;
         let ("exists", [i, inner]) = (&*body.head, &body.list[..]) else { return None };

@@ -1,7 +1,7 @@
-//! Whether a certificate proves what was to be proved.
+//! Checks that a certificate proves the intended condition.
 //!
-//! A certificate of other assumptions may be flawless, and says nothing about the algorithm. So whoever knows the algorithm derives the
-//! condition from its text once more, and the certificate may assume the assumptions of that condition, pieces of them, and nothing else.
+//! A certificate with other assumptions may be flawless and still prove nothing about the algorithm. So the caller derives the condition
+//! from the algorithm again, and the certificate may assume only the assumptions of that condition, or pieces of them.
 //!
 //! Worked example: `∀i. if c(i) then x_(i) = v else x_(i) = x(i)` has the pieces `∀i. ¬c(i) ∨ x_(i) = v` and `∀i. c(i) ∨ x_(i) = x(i)`.
 
@@ -31,7 +31,7 @@ impl Expected {
     pub(crate) fn name(&self, found: &str) -> Result<(), String> {
         if self.name == found { Ok(()) } else { Err(format!("this is a certificate of `{found}`, not of `{}`", self.name)) }
     }
-    /// Whether a symbol of the condition has the sorts that it has there. Others are nobody's, and nothing is assumed of them.
+    /// Whether a symbol of the condition has the sorts that it has there. Other symbols are free: nothing is assumed about them.
     pub(crate) fn symbol(&self, name: &str, found: &Names) -> Result<(), String> {
         let same = self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
         if same { Ok(()) } else { Err(format!("`{name}` has different sorts in the condition")) }

@@ -1,10 +1,10 @@
 //! The independent checker of proofs.
 //!
-//! A certificate has a condition (assumptions, the negated goal among them) and the steps of a refutation. Nothing in it is believed:
+//! A certificate has a condition (assumptions, the negated goal among them) and the steps of a refutation. Nothing in it is trusted:
 //!
 //! 1. `term`, `sorts`: every term is read with its sorts; an unknown word is an error; `condition`: the assumptions are those of the
 //!    condition that was to be proved;
-//! 2. `normal`, `clauses`: the clauses come out of the assumptions, once more; sets that these do not speak of may be defined;
+//! 2. `normal`, `clauses`: the clauses are derived from the assumptions again; sets that these do not mention may be defined;
 //! 3. here: every ground formula is built, as an instance of a clause, a trivial fact on cardinalities, or by the counting rule below;
 //! 4. `script`: the solver confirms every lemma, and that the ground formulas have no model.
 //!
@@ -14,10 +14,10 @@
 //! Σ a·|S| + Σ_{e ∈ E} (b − Σ a·[e ∈ S]) ≤ b·n   ∨   some w outside E has Σ a·[w ∈ S] > b
 //! ```
 //!
-//! because each element of E contributes what it does and each other one at most b, or one exceeds it. Of values there is no number n:
-//! for finite sets of them the rule holds with b = 0, as what is in none of the sets contributes nothing. A lemma without witness
-//! replaces the second disjunct by the negation of its guards: under the guards, the solver finds, the clauses exclude such an element
-//! (`any`, of which nothing else is known). A lemma with a witness names the element by a constant that occurs nowhere before.
+//! because each element of E contributes its own sum and each other one at most b, or one exceeds it. The number of values is not bounded
+//! by n: for finite sets of values the rule holds with b = 0, as an element in none of the sets contributes nothing. A lemma without
+//! witness replaces the second disjunct by the negation of its guards: the solver confirms that under the guards the clauses exclude such
+//! an element (`any`, of which nothing else is known). A lemma with a witness names the element by a constant that occurs nowhere before.
 //!
 //! Worked example, two majorities meet:
 //!

@@ -1,7 +1,7 @@
 //! Ground formulas as SMT-LIB, and the solver.
 //!
-//! Everything that is asked about one certificate is one script: a scope for every query, and the ground formulas at the end. `|S(a)|`
-//! is `(card_S a)`, `e ∈ S(a)` is `(in_S a e)`, any other symbol has `f_` in front.
+//! All queries for one certificate form one script: a scope for every query, and the ground formulas at the end. `|S(a)|` is `(card_S a)`,
+//! `e ∈ S(a)` is `(in_S a e)`, any other symbol has `f_` in front.
 
 use crate::sorts::Names;
 use crate::term::Term;

@@ -49,7 +49,7 @@ fn no_step_of_a_proof_can_be_left_out() {
     }
 }
 
-/// What differs in a place of which nobody asked is accepted: the judge has to notice.
+/// The checker accepts a change in a place that it does not compare: the judge has to notice.
 #[test]
 fn the_judge_notices_other_assumptions() {
     let Some([z3, cvc5]) = solvers(20) else { return };

@@ -1,9 +1,9 @@
-//! What a process knows of its surroundings in a round.
+//! The context of a process in a round: its id, the round and phase, parameters, coin and request.
 
 use crate::{Phase, Pid, Set};
 use std::cell::Cell;
 
-/// The surroundings of a process in one round: `Context`, `Context<Q>` with parameters, `Context<Q, C>` with requests.
+/// The context of a process in one round: `Context`, `Context<Q>` with parameters, `Context<Q, C>` with requests.
 #[derive(Clone, Debug)]
 pub struct Context<Q = (), C = ()> {
     id: Pid,
@@ -17,17 +17,17 @@ pub struct Context<Q = (), C = ()> {
     drawn: Cell<bool>,
 }
 
-/// For tools: a coin, tossed when it is looked at.
+/// For tools: a coin, computed only when it is read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Coin {
-    /// This side.
+    /// A given outcome.
     Fixed(bool),
-    /// SplitMix64 of these: what belongs to process and instance, and the round.
+    /// SplitMix64 of two numbers: a seed for the process and instance, and the round.
     Of(u64, u64),
 }
 
 impl Coin {
-    /// A number without order for a seed.
+    /// Maps a seed to a pseudo-random number.
     pub fn scramble(seed: u64) -> u64 {
         let z = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -43,7 +43,7 @@ impl Coin {
 }
 
 impl<Q, C> Context<Q, C> {
-    /// For tools: the surroundings of `id` in `round`, which belongs to `phase`. Coin false, no request.
+    /// For tools: the context of `id` in `round`, which belongs to `phase`. Coin false, no request.
     pub fn new(id: Pid, n: usize, round: usize, phase: Phase, coordinator: Pid, parameters: Q) -> Self {
         Context { id, n, round, phase, coordinator, parameters, request: None, coin: Coin::Fixed(false), drawn: Cell::new(false) }
     }
@@ -64,7 +64,7 @@ impl<Q, C> Context<Q, C> {
         (self.request, self.coin) = (None, coin);
         self.drawn.set(false);
     }
-    /// For tools: what the application asks for from now on.
+    /// For tools: sets the application's request.
     pub fn ask(&mut self, request: Option<C>) {
         self.request = request;
     }
@@ -72,7 +72,7 @@ impl<Q, C> Context<Q, C> {
     pub fn drew_coin(&self) -> bool {
         self.drawn.get()
     }
-    /// For tools: the coin, without looking at it.
+    /// For tools: the value of the coin, without marking it as drawn.
     pub fn peek(&self) -> bool {
         self.coin.toss()
     }
@@ -104,12 +104,12 @@ impl<Q, C> Context<Q, C> {
     pub fn parameters(&self) -> &Q {
         &self.parameters
     }
-    /// *The* coin of this process in this round: the same however often it is asked for.
+    /// The coin of this process in this round. Every call in the round returns the same value.
     pub fn coin(&self) -> bool {
         self.drawn.set(true);
         self.coin.toss()
     }
-    /// What the application asks of this process in this round.
+    /// The application's request to this process in this round, if any.
     pub fn request(&self) -> Option<&C> {
         self.request.as_ref()
     }
@@ -117,7 +117,7 @@ impl<Q, C> Context<Q, C> {
     pub fn processes(&self) -> Set<Pid> {
         Pid::all(self.n).collect()
     }
-    /// The same surroundings for a component with other parameters.
+    /// The same context for a component with other parameters.
     pub fn with<R>(&self, parameters: R) -> Context<R, C>
     where
         C: Clone,

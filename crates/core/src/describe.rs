@@ -147,7 +147,7 @@ pub enum DescribeError {
     },
     /// Helpers or methods that call each other in a circle.
     Cycle {
-        /// Who calls the next, the last of them the first.
+        /// The cycle: each function calls the next, and the last calls the first.
         functions: Vec<String>,
         /// Where the body of the first begins.
         at: Pos,

@@ -5,8 +5,8 @@ use crate::process::{Process, Rounds};
 use crate::value::Value;
 use crate::{Phase, Pid, Set};
 
-/// The heard-of sets of one round. Quantifiers, `kernel`, `uniform` and `min_len` range over the processes that follow the text and have
-/// not halted: a halted process hears nothing and nobody hears it. `n()` counts all.
+/// The heard-of sets of one round. Quantifiers, `kernel`, `uniform` and `min_len` range over the processes that are not Byzantine and have
+/// not halted: a halted process hears nothing and no process hears it. `n()` counts all.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HeardOf<P: Process> {
     data: HeardOfData,
@@ -35,7 +35,7 @@ pub struct HeardOfData {
 }
 
 impl HeardOfData {
-    /// Benign heard-of sets of round `round` when nobody has halted and nothing was missed before: a start for tests and tools.
+    /// Benign heard-of sets of round `round` when no process has halted and nothing was missed before: a start for tests and tools.
     pub fn benign(heard: Vec<Set<Pid>>, round: usize, parameters: Datum) -> Self {
         let n = heard.len();
         let all: Set<Pid> = Pid::all(n).collect();
@@ -90,7 +90,7 @@ impl<P: Process> HeardOf<P> {
     pub fn n(&self) -> usize {
         self.data.heard.len()
     }
-    /// HO(p): whom `p` hears in this round.
+    /// HO(p): the processes that `p` hears in this round.
     pub fn of(&self, p: Pid) -> &Set<Pid> {
         &self.data.heard[p.index()]
     }
@@ -134,11 +134,11 @@ impl<P: Process> HeardOf<P> {
     pub fn count(&self, test: impl Fn(Pid) -> bool) -> usize {
         self.data.active.count(|p| test(*p))
     }
-    /// ∩ HO(p): whom everybody hears.
+    /// ∩ HO(p): the processes that every process hears.
     pub fn kernel(&self) -> Set<Pid> {
         self.data.kernel()
     }
-    /// ∩ SHO(p): whom everybody hears as sent.
+    /// ∩ SHO(p): the processes whose messages every process receives unaltered.
     pub fn secure_kernel(&self) -> Set<Pid> {
         self.data.secure_kernel()
     }
@@ -146,7 +146,7 @@ impl<P: Process> HeardOf<P> {
     pub fn kernel_before(&self) -> &Set<Pid> {
         &self.data.kernel_before
     }
-    /// Whether everybody hears the same set: a space-uniform round.
+    /// Whether every process hears the same set: a space-uniform round.
     pub fn uniform(&self) -> bool {
         self.data.uniform()
     }

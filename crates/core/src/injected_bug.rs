@@ -1,8 +1,9 @@
-//! Bugs to inject: mistakes that somebody could make in a tool, and that its tests have to find (`crates/canaries`).
+//! Bugs to inject: plausible mistakes in a tool, which its tests have to find (`crates/canaries`).
 //!
-//! Where one belongs, the code asks whether it is there: `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the feature
-//! `canaries` of the crate that asks, the answer is a constant, false, and nothing is left of the question. Only a crate outside the workspace
-//! may switch the feature on, for Cargo gives a crate the features that anybody in a build wants of it; `xtask tidy` looks after that.
+//! Where one belongs, the code asks whether it is there: `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the
+//! feature `canaries` of the crate that asks, the answer is a constant, false, and nothing is left of the question. Only a crate outside
+//! the workspace may switch the feature on, for Cargo gives a crate the features that any crate in the build requests; `xtask tidy` checks
+//! that.
 
 /// Declares the bugs of a crate: `Bug`, `injected`, and with the feature `canaries` also `inject`.
 ///

@@ -1,10 +1,11 @@
 //! Lock-step execution: one round of all processes, under a given choice of the adversary.
 //!
-//! [`step`] is the semantics of the model in one function: every process that has not halted sends, hears whom the [`Choice`] lets it
-//! hear, and updates; nothing else happens. It is pure. [`observe`] is the same step and also tells what every process heard, as
-//! digests: what recordings are made of. Their replay ([`crate::trace`]) takes the same step on untyped values, and is tested against this one.
+//! [`step`] is the semantics of the model in one function: every process that has not halted sends, hears the processes that the [`Choice`]
+//! selects, and updates; nothing else happens. It is pure. [`observe`] is the same step and also returns what every process heard, as
+//! digests: what recordings are made of. Their replay ([`crate::trace`]) takes the same step on untyped values, and is tested against this
+//! one.
 //!
-//! Worked example: three processes with inputs 0, 1, 1; p0 hears everybody, the others nobody.
+//! Worked example: three processes with inputs 0, 1, 1; p0 hears all three, the others hear nothing.
 //!
 //! ```text
 //! let start = System::start(inputs.map(|x| OneThirdRule { x, decision: None }), ());
@@ -25,13 +26,13 @@ pub struct Choice<P: Process> {
     pub coins: Vec<bool>,
     /// What the application asks of each process.
     pub requests: Vec<Option<P::Request>>,
-    /// The processes that take the round. In the model that is everybody; a recording ends where its process crashed, and from then
-    /// on the process is left out here: it stays as it is, and what it sends from there may still be heard.
+    /// The processes that take the round. In the model that is every process; a recording ends where its process crashed, and from then on
+    /// the process is left out here: it stays as it is, and what it sends from there may still be heard.
     pub acting: Set<Pid>,
 }
 
 impl<P: Process> Choice<P> {
-    /// These heard-of sets, all coins false, no request, everybody acts.
+    /// These heard-of sets, all coins false, no request, every process acts.
     pub fn new(heard: Vec<Set<Pid>>) -> Self {
         let n = heard.len();
         Choice { heard, coins: vec![false; n], requests: vec![None; n], acting: Pid::all(n).collect() }
@@ -109,7 +110,7 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
         let (system, choice) = (self.system, self.choice);
         let active: Set<Pid> = system.set(|p| !system[p].halted());
         let contexts: Vec<_> = Pid::all(system.n()).map(|p| context(system, choice, p)).collect();
-        // Only what somebody hears is computed: a process whose recording ends in a panic of `send` must not panic here.
+        // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
         let speaks = |q: Pid| active.contains(&q) && choice.acting.any(|p| choice.heard[p.index()].contains(&q));
         let send = |q: Pid| if speaks(q) { R::send(&system[q], &contexts[q.index()]) } else { Outbox::Silent };
         let outboxes: Vec<Outbox<R::Message>> = Pid::all(system.n()).map(send).collect();

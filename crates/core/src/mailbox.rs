@@ -1,11 +1,11 @@
-//! What a process heard in a round, and everything an algorithm may ask of it.
+//! The messages that a process received in a round, and the queries that an algorithm may run on them.
 
 use crate::value::JoinSemilattice;
 use crate::{Map, Pid, Set};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The choices that a step leaves open, as a script: the n-th choice takes the n-th entry, 0 beyond the end.
+/// A script for the nondeterministic choices of a step: the n-th choice takes the n-th entry, or 0 beyond the end.
 ///
 /// `pick`, `max_by_key` and `merge` promise *some* qualifying message. Natively ties go to the smallest process id; the checker,
 /// which must not know more than the prover, attaches a tape and walks through all of them with [`Tape::next_script`].
@@ -70,7 +70,7 @@ impl<M> FromIterator<(Pid, M)> for Mailbox<M> {
 }
 
 impl<M> Mailbox<M> {
-    /// Apart from `from_iter`, which is compiled for every iterator.
+    /// Separate from `from_iter`, which is compiled once per iterator type.
     fn of_list(mut messages: Vec<(Pid, M)>) -> Self {
         crate::set::sort(&mut messages, |a, b| a.0.cmp(&b.0));
         messages.dedup_by_key(|(q, _)| *q);
@@ -92,7 +92,7 @@ impl<M> Mailbox<M> {
     }
     #[inline(never)]
     fn insert(&mut self, from: Pid, message: M) -> bool {
-        // What a process hears of itself comes first, the others often in their order: then the place is near the end.
+        // The process's own message arrives first, and the others often in id order: then the position is near the end.
         let (heard, near) = (self.messages.len(), 4);
         let later = self.messages.iter().rev().take(near).take_while(|(q, _)| *q > from).count();
         let place = if later < near { heard - later } else { self.messages.partition_point(|(q, _)| *q <= from) };
@@ -106,12 +106,12 @@ impl<M> Mailbox<M> {
         }
         is_new
     }
-    /// The same mailbox, whose open choices are answered by `tape`.
+    /// The same mailbox, with ties resolved by `tape`.
     pub fn with_ties(mut self, tape: Arc<Tape>) -> Self {
         self.ties = Some(tape);
         self
     }
-    /// The tape that answers its open choices, if any.
+    /// The tape that resolves ties, if any.
     pub fn tape(&self) -> Option<&Arc<Tape>> {
         self.ties.as_ref()
     }
@@ -123,7 +123,7 @@ impl<M> Mailbox<M> {
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (Pid, &M)> + ExactSizeIterator {
         self.messages.iter().map(|(q, m)| (*q, m))
     }
-    /// Whether a message of `from` is there.
+    /// Whether a message from `from` was received.
     pub fn has_heard(&self, from: Pid) -> bool {
         self.messages.binary_search_by_key(&from, |(q, _)| *q).is_ok()
     }
@@ -143,7 +143,7 @@ pub struct Pool<M> {
     spare: Vec<Vec<(Pid, M)>>,
 }
 
-/// For how many messages a pool of mailboxes keeps memory, if the mailboxes have the same size; more goes back to the system.
+/// The number of messages that a pool retains memory for, if its mailboxes have the same size. The rest is freed.
 pub const POOLED_MESSAGES: usize = 1 << 16;
 
 impl<M> Default for Pool<M> {
@@ -186,7 +186,7 @@ impl<M: Clone + Eq> Mailbox<M> {
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
-    /// Whom messages were heard from.
+    /// The processes from which a message was received.
     pub fn senders(&self) -> Set<Pid> {
         self.messages.iter().map(|(q, _)| *q).collect()
     }
@@ -229,7 +229,7 @@ impl<M: Clone + Eq> Mailbox<M> {
         let largest = self.values().map(&key).max()?;
         self.some_of(self.values().filter(|m| key(m) == largest))
     }
-    /// The smallest among the most often received. O(n log n).
+    /// The most frequent message; the smallest of them if there is a tie. O(n log n).
     pub fn most_often(&self) -> Option<&M>
     where
         M: Ord,
@@ -257,7 +257,7 @@ impl<M: Clone + Eq> Mailbox<M> {
     pub fn join<L: JoinSemilattice>(&self, f: impl Fn(&M) -> L) -> Option<L> {
         self.values().map(f).reduce(|a, b| a.join(&b))
     }
-    /// The union of maps; where several define a key, some of the values; natively that of the smallest process id.
+    /// The union of maps; where several define a key, one of their values; natively that of the smallest process id.
     pub fn merge<K: Ord + Clone, V: Clone + Eq>(&self, f: impl Fn(&M) -> Map<K, V>) -> Map<K, V> {
         let mut candidates: BTreeMap<K, Vec<V>> = BTreeMap::new();
         for m in self.values() {
@@ -298,12 +298,12 @@ impl<M: Clone + Eq> Mailbox<M> {
 }
 
 impl Mailbox<usize> {
-    /// The mean, rounded down, of `count` numbers: those of the ranks `first`, `first + step`, .., from 0. `None` where a rank is missing, and
-    /// of no numbers.
+    /// The mean, rounded down, of `count` numbers: those of the ranks `first`, `first + step`, .., from 0. `None` if a rank is missing or
+    /// `count` is 0.
     pub fn mean_ranked(&self, first: usize, step: usize, count: usize) -> Option<usize> {
         let mut sorted: Vec<usize> = self.values().copied().collect();
         sorted.sort_unstable();
-        // Whoever lies may say the largest number there is: a sum of words needs more than a word.
+        // A faulty process may send the largest number, so the sum needs a wider type.
         let sum = (0..count).map(|k| sorted.get(first + k * step).map(|m| *m as u128)).sum::<Option<u128>>()?;
         sum.checked_div(count as u128).map(|mean| mean as usize)
     }
@@ -312,9 +312,9 @@ impl Mailbox<usize> {
 /// What a process sends in a round.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outbox<M> {
-    /// Nothing to anybody.
+    /// No message.
     Silent,
-    /// The same message to everybody, the sender included.
+    /// The same message to all processes, the sender included.
     Broadcast(M),
     /// One message to one process.
     To(Pid, M),
@@ -323,7 +323,7 @@ pub enum Outbox<M> {
 }
 
 impl<M: Clone> Outbox<M> {
-    /// What `q` is sent.
+    /// The message for `q`, if any.
     pub fn message_to(&self, q: Pid) -> Option<&M> {
         match self {
             Outbox::Silent => None,
@@ -332,7 +332,7 @@ impl<M: Clone> Outbox<M> {
             Outbox::Each(messages) => messages.get(&q),
         }
     }
-    /// The same with every message changed.
+    /// The outbox with `f` applied to every message.
     pub fn map<N>(&self, f: impl Fn(&M) -> N) -> Outbox<N> {
         match self {
             Outbox::Silent => Outbox::Silent,
@@ -343,12 +343,12 @@ impl<M: Clone> Outbox<M> {
     }
 }
 
-/// Sends `m` to everybody, the sender included.
+/// Sends `m` to all processes, the sender included.
 pub fn broadcast<M>(m: M) -> Outbox<M> {
     Outbox::Broadcast(m)
 }
 
-/// Sends what there is to everybody, the sender included; without it, nothing.
+/// Sends the value in `m` to all processes, the sender included. Sends nothing if `m` is `None`.
 pub fn broadcast_some<M: Clone>(m: &Option<M>) -> Outbox<M> {
     m.clone().map_or(Outbox::Silent, Outbox::Broadcast)
 }

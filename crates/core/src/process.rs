@@ -11,7 +11,7 @@ use crate::{Context, Phase, Pid};
 pub trait State: Value {
     /// The parameters of an instance, from `#[parameters(Q)]`.
     type Parameters: Value;
-    /// What the application may ask for while it runs, from `#[requests(C)]`.
+    /// The type of the requests that the application may make during a run, from `#[requests(C)]`.
     type Request: Value;
     /// The documentation of the type.
     fn doc() -> &'static str {
@@ -19,8 +19,8 @@ pub trait State: Value {
     }
     /// The fields with their marks.
     fn fields() -> Vec<Field>;
-    /// Whether there are outputs and all of them are there: each is an `Option` and `Some`. The derive writes the same without going
-    /// through [`Datum`].
+    /// Whether the state has outputs and all are set: each is an `Option` and `Some`. The derived implementation computes the same without
+    /// going through [`Datum`].
     fn settled(&self) -> bool {
         let (state, outputs) = (self.to_datum(), Self::fields().into_iter().filter(|f| f.output));
         let mut there = outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
@@ -30,25 +30,26 @@ pub trait State: Value {
 
 /// An algorithm: how a process starts and which rounds it repeats.
 pub trait Process: State {
-    /// What the application starts an instance with.
+    /// The input with which the application starts an instance.
     type Input: Value;
     /// The rounds of a phase, in order: a tuple of types that implement [`Round`].
     type Rounds: Rounds<Self>;
-    /// Whether all processes that have outputs have the same. Then whoever has them may leave, and tells them to who comes late. Say false where they
-    /// may differ, as in lattice agreement: who has decided takes part as long as anybody has not.
+    /// Whether all processes that have outputs have the same outputs. If so, a process that has decided may leave, and forwards its outputs
+    /// to late processes. Set it to false if outputs may differ, as in lattice agreement: a process that has decided then takes part until
+    /// all have decided.
     const TRANSFERABLE: bool = true;
     /// For tools: the name of the type without its path. An algorithm that was read from a file has the name that it has there.
     fn type_name() -> &'static str {
         short_name(std::any::type_name::<Self>())
     }
-    /// For tools: [`TRANSFERABLE`](Process::TRANSFERABLE), which a type that stands for many algorithms knows only while it runs.
+    /// For tools: [`TRANSFERABLE`](Process::TRANSFERABLE) as a function, because an interpreted algorithm has the value only at run time.
     #[inline]
     fn transferable() -> bool {
         Self::TRANSFERABLE
     }
-    /// The first state.
+    /// The initial state.
     fn init(input: Self::Input, ctx: &Context<Self::Parameters, Self::Request>) -> Self;
-    /// Whether the process has stopped: it is in no heard-of set any more and its state stays.
+    /// Whether the process has stopped: it is in no heard-of set any more and its state no longer changes.
     fn halted(&self) -> bool {
         false
     }
@@ -56,7 +57,7 @@ pub trait Process: State {
     fn coordinator(phase: Phase, n: usize, _parameters: &Self::Parameters) -> Pid {
         phase.rotate(n)
     }
-    /// The faults this algorithm is made for.
+    /// The fault model that this algorithm is designed for.
     fn faults(_parameters: &Self::Parameters) -> Faults {
         Faults::Benign
     }
@@ -67,49 +68,50 @@ pub trait Process: State {
 pub enum Faults {
     /// Messages may be missing, nothing else.
     Benign,
-    /// In each round at most so many of the messages that a process hears are arbitrary.
+    /// In each round up to `at_most` of the messages that a process hears are arbitrary.
     Value {
         /// α
         at_most: usize,
     },
-    /// So many processes may send anything.
+    /// Up to `at_most` processes may send arbitrary messages.
     Byzantine {
         /// f
         at_most: usize,
     },
 }
 
-/// When a process may leave a round, asked at entry and after each message.
+/// When a process may leave a round. Evaluated on entering the round and after each message.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Progress {
     /// Leave now.
     GoAhead,
     /// Leave at the round's deadline, or to catch up.
     Deadline,
-    /// As `Deadline`, but not before so many processes are known to be at this round.
+    /// As `Deadline`, but not before this number of processes are known to be at this round.
     Sync(usize),
-    /// Do not leave, whatever the clock says and however far the others are.
+    /// Do not leave, even after the deadline or if other processes are ahead.
     Block,
 }
 
 /// A communication-closed round of the algorithm `P`.
 #[diagnostic::on_unimplemented(message = "`{Self}` is not a round of `{P}`", note = "write `#[round] impl Round<{P}> for {Self}`")]
 pub trait Round<P: Process>: 'static {
-    /// What is sent.
+    /// The type of this round's messages.
     type Message: Value;
-    /// Whether `ready` may answer `Block` or `Sync`. If not, nobody waits for a lost message of this round without limit, and a node does
-    /// not keep what it sent to send it again. `#[round]` says false where it can read that off the text; true is always safe.
+    /// Whether `ready` may return `Block` or `Sync`. If not, no process waits indefinitely for a lost message of this round, and a node
+    /// does not store sent messages for retransmission. `#[round]` sets it to false where the source shows that this is safe; true is
+    /// always safe.
     const MAY_BLOCK: bool = true;
-    /// For tools: [`MAY_BLOCK`](Round::MAY_BLOCK), which a type that stands for many rounds knows only while it runs.
+    /// For tools: [`MAY_BLOCK`](Round::MAY_BLOCK) as a function, because an interpreted round has the value only at run time.
     #[inline]
     fn may_block() -> bool {
         Self::MAY_BLOCK
     }
     /// What `p` sends. Pure.
     fn send(p: &P, ctx: &Context<P::Parameters, P::Request>) -> Outbox<Self::Message>;
-    /// How `p` changes by what it heard. Pure but for `p`.
+    /// Updates `p` from the messages that it received. Has no other effect.
     fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>);
-    /// When the process may leave the round. The default: when everybody was heard, else at the deadline.
+    /// When the process may leave the round. The default: when it has heard all processes, else at the deadline.
     fn ready(_p: &P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>) -> Progress {
         if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
     }
@@ -123,7 +125,7 @@ pub trait RoundVisitor<P: Process> {
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>) -> Self::Output;
 }
 
-/// The same for tools that run many mailboxes and use their memory again.
+/// Like [`RoundVisitor`], for tools that handle many mailboxes and reuse their memory.
 pub trait PooledVisitor<P: Process> {
     /// The result.
     type Output;
@@ -133,16 +135,16 @@ pub trait PooledVisitor<P: Process> {
 
 /// The rounds of a phase; implemented for tuples of one to eight rounds.
 pub trait Rounds<P: Process>: 'static {
-    /// How many.
+    /// The number of rounds in a phase.
     const LEN: usize;
-    /// For tools: [`LEN`](Rounds::LEN), which a type that stands for the rounds of many algorithms knows only while it runs.
+    /// For tools: [`LEN`](Rounds::LEN) as a function, because an interpreted algorithm has the value only at run time.
     #[inline]
     fn len() -> usize {
         Self::LEN
     }
     /// A mailbox for each round of the phase.
     type Boxes: Default + Send;
-    /// For each of them, the memory of others that are empty.
+    /// For each round, a pool with the memory of empty mailboxes.
     type Pools: Default + Send;
     /// The names of the round types.
     fn names() -> Vec<&'static str>;
@@ -153,7 +155,7 @@ pub trait Rounds<P: Process>: 'static {
     /// # Panics
     /// If `k` is not below `len()`.
     fn visit<W: RoundVisitor<P>>(k: usize, boxes: &mut Self::Boxes, visitor: W) -> W::Output;
-    /// The same with the pool of the round.
+    /// Like `visit`, and also passes the pool of the round.
     ///
     /// # Panics
     /// If `k` is not below `len()`.

@@ -45,7 +45,7 @@ impl<P: Process> Index<Pid> for System<P> {
 
 /// For tools.
 impl<P: Process> System<P> {
-    /// The system at its start: round 0, everybody in its first state.
+    /// The system at its start: round 0, every process in its initial state.
     pub fn start(first: Vec<P>, parameters: P::Parameters) -> Self {
         let kernel = Pid::all(first.len()).collect();
         System { now: first.clone(), first, round: 0, parameters, kernel, byzantine: Set::new() }
@@ -89,7 +89,7 @@ impl<P: Process> System<P> {
     pub fn first_states(&self) -> &[P] {
         &self.first
     }
-    /// The local states, the number of the round to come, and the kernel: to be changed in place by who goes through many rounds.
+    /// The local states, the number of the round to come, and the kernel: for callers that run many rounds in place.
     pub fn parts_mut(&mut self) -> (&mut [P], &mut usize, &mut Set<Pid>) {
         (&mut self.now, &mut self.round, &mut self.kernel)
     }
@@ -121,7 +121,7 @@ impl<P: Process> System<P> {
         assert!(!self.byzantine.contains(&p), "{p} is Byzantine: it has no state");
         &self.first[p.index()]
     }
-    /// The processes that everybody heard in every earlier round.
+    /// The processes that every process heard in every earlier round.
     pub fn kernel(&self) -> &Set<Pid> {
         &self.kernel
     }

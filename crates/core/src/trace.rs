@@ -18,10 +18,10 @@
 //! A process that comes back after a crash goes on in the same recording: `recovered 1` says that it is in round 1 again and that the lines
 //! of that round and of later ones are void.
 //!
-//! A `round` line is written after `update` and before anything of the next round is sent: whoever was heard in round r has a line
-//! for every round before r. Where what is sent may depend on chance or on the application (the coin was looked at, a request was
-//! there), a line `sending 3 coin true request -` goes before it, for the round may never be finished. A process that is killed simply
-//! has no more lines. [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
+//! A `round` line is written after `update` and before anything of the next round is sent: a process that was heard in round r has a line
+//! for every round before r. Where what is sent may depend on chance or on the application (the coin was read, a request was there), a line
+//! `sending 3 coin true request -` goes before it, for the round may never be finished. A process that is killed simply has no more lines.
+//! [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
 
 mod replay;
 
@@ -110,7 +110,7 @@ pub struct RoundRecord {
     pub state: u64,
     /// The coin, if it was looked at.
     pub coin: Option<bool>,
-    /// Who was heard, in the order of process ids, with the digest of the message.
+    /// The processes heard, in the order of process ids, with the digest of the message.
     pub heard: Vec<(Pid, u64)>,
     /// What the application asked for, as text.
     pub request: Option<String>,
@@ -143,7 +143,7 @@ pub enum Record {
         /// Its value, as text.
         value: String,
     },
-    /// The process had crashed and comes back into this round: what it recorded of this round and later ones is void. Nobody has heard
+    /// The process had crashed and comes back into this round: what it recorded of this round and later ones is void. No process has heard
     /// anything that depends on it.
     Recovered(usize),
     /// The recording ends.

@@ -8,18 +8,18 @@
 //! one pass through them is a *phase*. In each round
 //!
 //! 1. every process computes from its state what it sends: [`send`](prelude::Round::send);
-//! 2. the network decides whom each process hears: its *heard-of set*, which may be any set of processes that have not halted;
+//! 2. the network decides which processes each process hears: its *heard-of set*, which may be any set of processes that have not halted;
 //! 3. every process changes its state by what it heard: [`update`](prelude::Round::update).
 //!
-//! Nothing else ever happens. Lost messages, late messages, crashes and slow processes are all the same thing: somebody is not in a
-//! heard-of set. A *communication predicate* says what an algorithm needs of these sets, for safety in every round and for progress in
-//! a good one.
+//! Nothing else ever happens. Lost messages, late messages, crashes and slow processes are all the same thing: a process is not in a
+//! heard-of set. A *communication predicate* says what an algorithm needs of these sets, for safety in every round and for progress in a
+//! good one.
 //!
 //! # An algorithm, in full
 //!
-//! One-Third Rule (Charron-Bost and Schiper, The Heard-Of model, Distributed Computing 2009, Algorithm 1) solves consensus when fewer
-//! than a third of the processes fail. Each round everybody broadcasts its value; who hears more than 2n/3 processes takes the value
-//! received most often, the smallest of these, and decides a value that it received more than 2n/3 times.
+//! One-Third Rule (Charron-Bost and Schiper, The Heard-Of model, Distributed Computing 2009, Algorithm 1) solves consensus when fewer than
+//! a third of the processes fail. Each round every process broadcasts its value; a process that hears more than 2n/3 processes takes the
+//! value received most often, the smallest of these, and decides a value that it received more than 2n/3 times.
 //!
 //! ```
 //! use heardof::prelude::*;
@@ -110,7 +110,7 @@
 //!
 //! * [`prelude`]: everything that an algorithm imports
 //! * [`problems`]: specifications to take over by `#[spec(Consensus)]`
-//! * [`core`]: the semantics, for those who write tools
+//! * [`core`]: the semantics, for authors of tools
 
 #![forbid(unsafe_code)]
 

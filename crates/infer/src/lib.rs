@@ -12,7 +12,7 @@
 //! Nothing rests on steps 1 to 4: what is printed was proved in step 5, or is not called proved.
 //!
 //! Worked example: One-Third Rule has 10 candidates. Two are false in a reachable state, four processes refute two more, and two of the
-//! others are enough: two thirds hold what anybody decided, and estimates are inputs.
+//! others are enough: two thirds hold every decided value, and estimates are inputs.
 
 pub mod arena;
 mod build;

@@ -1,8 +1,8 @@
 //! The templates: shapes of invariants, filled with the words of an algorithm.
 //!
-//! What the papers' invariants are made of: nobody has done something yet; who has done one thing has done another, is the coordinator, or
-//! has a quorum behind it; votes agree; values come from inputs; and, once somebody decided, a quorum holds the decision. A *mark* of a
-//! process is something it has done: it holds an option, has raised a flag, or carries the stamp of this phase.
+//! What the papers' invariants are made of: no process has done something yet; a process that has done one thing has done another, is the
+//! coordinator, or has a quorum behind it; votes agree; values come from inputs; and, once a process has decided, a quorum holds the
+//! decision. A *mark* of a process is something it has done: it holds an option, has raised a flag, or carries the stamp of this phase.
 //!
 //! Worked example: for One-Third Rule (`x`, `decision`, threshold 3·k > 2·n) the template `locked` gives, among others,
 //!
@@ -208,7 +208,7 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
     values.chain(options).collect()
 }
 
-/// With two values only, whatever anybody holds is an input unless all inputs are the same; then all hold that one.
+/// With two values only, every value held is an input unless all inputs are the same; then all hold that one.
 fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
     let both = || and([over("exists", "i", first(i(), input)), over("exists", "i", not(first(i(), input)))]);
     let or_all = |said: Expr| or(both(), some_value(words, forall(and([eq(first(i(), input), var("v")), said]))));

@@ -62,7 +62,7 @@ pub struct Clauses {
     pub definitions: BTreeMap<Fun, Definition>,
     /// A comprehension over a quantified set occurs, which no functor of processes and values can name: nothing may be concluded.
     pub beyond: bool,
-    /// Skolem functions that give who holds a value of a set of values.
+    /// Skolem functions that give a process that holds a value of a set of values.
     pub holders: BTreeSet<Fun>,
     /// How many symbols there were when the assumptions had become clauses.
     pub symbols: usize,

@@ -1,4 +1,4 @@
-//! Work, counted so that a busy machine and an idle one come to the same number.
+//! A measure of work that is the same on a busy and on an idle machine.
 //!
 //! An attempt at a proof ends after an amount of work, so that its outcome does not depend on what else the machine does. The solver
 //! reports the resources that each of its answers took, and the ground engine counts the instances that it evaluates. Both are given as
@@ -15,7 +15,7 @@ use std::time::Duration;
 /// How many times as long as on an idle machine an attempt may take.
 pub const SLACK: u32 = 3;
 
-/// The work done so far by those who share this counter, in nanoseconds of an idle machine.
+/// The work done so far by all users of this counter, in nanoseconds of an idle machine.
 #[derive(Clone, Debug, Default)]
 pub struct Effort(Arc<AtomicU64>);
 

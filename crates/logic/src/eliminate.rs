@@ -1,10 +1,10 @@
-//! Quantifiers over values and sets that give a name to what can be said without.
+//! Eliminates quantifiers over values and sets that only name something expressible without them.
 //!
 //! `∃v. ∀i. v = x(i) ∧ φ(i, v)` says that all hold the same: `(∀i, j. x(i) = x(j)) ∧ ∀i. φ(i, x(i))`, because there is a process. As a
 //! hypothesis this spares the engine a constant, as a goal an alternation of quantifiers: `∀v. ∃i. ..` makes a new process for every
 //! value, and these hold values again. `∃v. v = t ∧ φ(v)` is `φ(t)`, and `∃A. A = {i | ψ(i)} ∧ φ(A)` is `φ({i | ψ(i)})`.
 //!
-//! Worked example: "all estimates are equal, and who decided did so on them", `∃v. ∀i. v = x(i) ∧ (decided(i) ⇒ v = d(i))`, becomes
+//! Worked example: "all estimates are equal, and every decision equals them", `∃v. ∀i. v = x(i) ∧ (decided(i) ⇒ v = d(i))`, becomes
 //! `(∀i, j. x(i) = x(j)) ∧ ∀i. decided(i) ⇒ x(i) = d(i)`.
 
 use crate::injected_bug::{PHASE_IS_COUNT, injected};

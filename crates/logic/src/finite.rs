@@ -1,15 +1,15 @@
 //! Finite models: is there one with few processes?
 //!
 //! A model found is a counterexample when the formulas are the negation of a condition. [`search`] asks the solver once for each number of
-//! processes n = 1, 2, …; the formulas are expanded for it (`expand`), what it answers is read into a [`Model`] (`extract`) and then
-//! judged by [`evaluate`], which knows nothing of the expansion. **Only a model so judged is ever reported.**
+//! processes n = 1, 2, …; the formulas are expanded for it (`expand`), its answer is read into a [`Model`] (`extract`) and then validated
+//! by [`evaluate`], which knows nothing of the expansion. **Only a validated model is ever reported.**
 //!
 //! Elements of opaque sorts are interchangeable, so of models that differ by a permutation of them only one is searched (`expand`).
 //!
 //! What a model means. Processes and opaque sorts are finite, and quantifiers over them try everything. Numbers (`Int`, `Value`, `Time`)
 //! are all integers, in the model as in the formula: `∀v` is about all of them. The *search* guesses that few matter: it tries −1 … n + 1
-//! and what lies next to the numerals of the text. The *judge* does not guess; when it cannot decide a quantifier over all integers from
-//! finitely many, there is no model. So `sat` is right for unbounded numbers, and nothing at all follows from not finding a model.
+//! and what lies next to the numerals in the formulas. The *evaluator* does not guess; when it cannot decide a quantifier over all integers
+//! from finitely many, there is no model. So `sat` is right for unbounded numbers, and nothing at all follows from not finding a model.
 //!
 //! Worked example: for `|A| > 2·|B|`, `B ≠ ∅` there is none with n = 1 and n = 2, and one with n = 3: A = {p0, p1, p2}, B = {p0}.
 
@@ -151,7 +151,7 @@ fn shorten(text: &str) -> String {
 /// The universes to try for n processes, the most promising first.
 fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
     let mentioned = mentioned(terms, formulas);
-    // An element for everyone who can have one of his own, for every constant, and one that nobody has.
+    // An element for each process or constant that may need its own, and one unused element.
     let roomy: Vec<u32> = (0..terms.opaque_sorts())
         .map(|k| {
             let constants = mentioned.constants.get(&Sort::Opaque(k)).copied().unwrap_or(0);

@@ -14,7 +14,7 @@
 //!
 //! 1. `types`: sorts and data types; every value becomes a list of plain terms. An `(Option Int)` is a truth value and an integer, a
 //!    pair its components. Data types must not be recursive.
-//! 2. `elaborate` and `operators`: terms; definitions are put in place, each time with variables of their own.
+//! 2. `elaborate` and `operators`: terms; definitions are inlined, each time with variables of their own.
 //! 3. `divide`: `(div t k)` disappears into the inequality around it.
 //!
 //! What is not understood is an error with its line and column; nothing is skipped.

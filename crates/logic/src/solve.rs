@@ -3,14 +3,14 @@
 //! Worked example: `(assert (> (set.card A) (set.card B)))` is `sat`, with a model of one process; together with
 //! `(assert (set.subset A B))` it is `unsat`, for every n.
 //!
-//! 1. The file is read ([`crate::smtlib`]), and functions of sets that are defined by an assertion are put in place (`unfold`).
+//! 1. The file is read ([`crate::smtlib`]), and functions of sets that are defined by an assertion are inlined (`unfold`).
 //! 2. Models with one and two processes are searched ([`crate::finite`]).
 //! 3. Each [`Prover`] tries to show that there is no model for any n.
 //! 4. Larger models are searched.
 //!
-//! `sat` comes with a model that has been judged independently of how it was found; `unsat` is a prover's word. Everything else is
-//! `unknown`. When the file is a verification condition, with its negated conclusion marked, and is `unsat`, the other assertions are
-//! tried alone: if they contradict each other, nothing has been proved.
+//! `sat` comes with a model that has been validated independently of how it was found; `unsat` relies on a prover. Everything else is
+//! `unknown`. When the file is a verification condition, with its negated conclusion marked, and is `unsat`, the other assertions are tried
+//! alone: if they contradict each other, nothing has been proved.
 
 pub mod ground;
 pub mod quantified;
@@ -90,12 +90,12 @@ pub enum Verdict {
     Sat(Box<Model>),
     /// There is none for any n.
     Unsat {
-        /// Who says so.
+        /// The prover that showed it.
         by: String,
         /// What becomes of the assertions without the negated conclusion.
         hypotheses: Hypotheses,
     },
-    /// Nobody knows; what has been tried.
+    /// Undecided; lists what was tried.
     Unknown(Vec<String>),
 }
 

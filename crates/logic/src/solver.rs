@@ -13,10 +13,10 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Commands are kept until a question is asked and then written in one piece. Behind every question follows an `echo` of a word of our
-//! own, so that question and answer can never get out of step: what stands before the word is the answer, and whatever the solver has to
-//! complain about stands there too. A check ends after an amount of work (see [`crate::effort`]); `unknown` is then its answer, and it can be
-//! asked further. If it goes on for [`Options::grace`] beyond the time that it may take for this work, the process is killed.
+//! Commands are buffered until a query and then written in one piece. Every query is followed by an `echo` of a marker, so that queries and
+//! answers cannot get out of step: the output before the marker is the answer, including the solver's error messages. A check ends after an
+//! amount of work (see [`crate::effort`]); it then answers `unknown`, and the solver remains usable. If it runs for [`Options::grace`]
+//! beyond the time allowed for this work, the process is killed.
 
 mod error;
 mod fetch;

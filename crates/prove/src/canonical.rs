@@ -1,5 +1,4 @@
-//! A condition as text that depends on nothing but the condition: equal texts are the same condition, so that what was found of one holds
-//! of the other, in whichever problem it stands.
+//! A canonical text for a condition. Equal texts mean the same condition, so a result for one holds for the other, in any problem.
 //!
 //! Worked example: `∀i. x(i) = v` is, a line for each subterm in the order in which they are needed,
 //!
@@ -12,7 +11,7 @@
 //! ```
 //!
 //! Terms are numbered by their line, bound variables by their first occurrence. Conjuncts that were put together in another order make
-//! another text: that is no error, only an opportunity that is missed.
+//! another text: this is sound, and only prevents reuse.
 
 use crate::condition::Condition;
 use crate::term::{Fun, Term, TermNode, Terms, Var};

@@ -1,4 +1,4 @@
-//! Certificates: a proof as text that somebody else can check.
+//! Certificates: a proof as text that another program can check.
 //!
 //! A certificate has the condition itself (its assumptions, the negated goal last, with quantifiers and comprehensions) and the steps:
 //! every ground formula that the refutation used, as the reason why it follows. The checker derives the clauses from the assumptions
@@ -42,7 +42,7 @@ pub struct Proof<'a> {
     pub facts: &'a [Fact],
 }
 
-/// The condition, as it is at the beginning of its certificates: for whoever asks whether a certificate is one of it.
+/// The condition, as it is at the beginning of its certificates: used to check that a certificate belongs to it.
 pub fn condition(terms: &Terms, condition: &Condition) -> String {
     let mut terms = terms.clone();
     let refuted = terms.not(condition.goal);

@@ -1,8 +1,8 @@
 //! Proofs in words: which hypotheses are used, for which processes, and what is counted.
 //!
-//! 1. of every fact the conjuncts that the refutation needs are kept;
-//! 2. they are put in an order in which each says only what those before it leave open (`order`);
-//! 3. what the search called by numbers gets names: processes p1, p2, .., values v1, .., sets A, B, ..;
+//! 1. each fact is reduced to the conjuncts that the refutation needs;
+//! 2. they are put in an order in which each states only what those before it leave open (`order`);
+//! 3. the numbered symbols of the search get names: processes p1, p2, .., values v1, .., sets A, B, ..;
 //! 4. counting lemmas become sentences.
 //!
 //! Worked example: `(counting ((1 C0) (1 C1)) 1 ..)` is "no process is in both A and B, so |A| + |B| ≤ n".
@@ -224,7 +224,7 @@ impl Words<'_> {
         let (inside, outside): (Vec<_>, Vec<_>) = sets.iter().partition(|(a, _)| *a > 0);
         let inside: Vec<&str> = inside.into_iter().map(|(_, set)| set.as_str()).collect();
         let outside: Vec<&str> = outside.into_iter().map(|(_, set)| set.as_str()).collect();
-        // Whoever exceeds the bound is in all sets with a positive coefficient and in no other.
+        // An element that exceeds the bound is in all sets with a positive coefficient and in no other.
         let plain = sets.iter().all(|(a, _)| a.abs() == 1) && lemma.bound == inside.len() as i64 - 1;
         let weight = sum(sets.iter().map(|(a, set)| (*a, format!("|{set}|"))));
         let linear = linear(&sets, lemma.bound);

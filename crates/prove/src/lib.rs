@@ -2,7 +2,7 @@
 //!
 //! | module | has |
 //! |---|---|
-//! | [`lower`], [`condition`], [`origin`] | the conditions of a text, and where their hypotheses come from |
+//! | [`lower`], [`condition`], [`origin`] | the conditions of an algorithm, and where their hypotheses come from |
 //! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
 //! | [`vacuity`] | whether hypotheses can be true |
 //! | [`minimal`], [`explain`], [`certificate`] | a proof cut down, in words, and as text that another program can check |

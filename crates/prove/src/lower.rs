@@ -1,9 +1,9 @@
-//! From the text of an algorithm to its verification conditions.
+//! From the IR of an algorithm to its verification conditions.
 //!
-//! [`lower`] reads an [`Algorithm`] and writes a [`Problem`]: a condition for every claim of the specification, over symbols named as
-//! the text names its fields. Passes: `symbols` turns sorts into symbols, `eval` (with `operators`, `methods`, `mailbox`, `system`,
-//! `faults`) turns text into terms, `rounds` makes the relation of a round, `conditions`, `liveness`, `halted` and `duties` put hypotheses and goals
-//! together.
+//! [`lower`] reads an [`Algorithm`] and writes a [`Problem`]: a condition for every claim of the specification, over symbols named after
+//! the algorithm's fields. Passes: `symbols` turns sorts into symbols, `eval` (with `operators`, `methods`, `mailbox`, `system`, `faults`)
+//! turns the IR into terms, `rounds` makes the relation of a round, `conditions`, `liveness`, `halted` and `duties` put hypotheses and
+//! goals together.
 //!
 //! Worked example: One-Third Rule's `inductive/Exchange/locked` assumes the invariants over `x`, `has_decision`, `decision`, the
 //! relation
@@ -25,13 +25,13 @@
 //! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase (`halted`)
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no number beyond its word, no division by zero, no `match` without an arm, no
 //!   rotation over more processes than there are
-//! * `enforced/SAFETY/ROUND`: if nobody blocks in `ready`, the predicate holds
+//! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
 //!
 //! # What is abstracted, and why it is sound
 //!
-//! * A coordinator that rotates is *some* function `coord` of the phase: what is proved holds for every function, so for the text's.
+//! * A coordinator that rotates is *some* function `coord` of the phase: what is proved holds for every function, so for the real one.
 //! * Values are integers; where only their order and equality is used, whatever holds of all integers holds of what the program has.
 //!   Where the algorithm calculates with them, they are in the range of their word: see `words`.
 //! * An element of a type parameter that is a join-semilattice is a value with an order of its own: see `lattice`.
@@ -42,9 +42,9 @@
 //!
 //! # Fail closed
 //!
-//! What has no formula is an error with its place. An error in a goal or in a round puts the conditions that need it into
-//! [`Problem::uncovered`]. A hypothesis without formula is left out and is listed there as well: what is proved without it holds, and a
-//! counterexample shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
+//! A construct that cannot be translated is an error with its position. An error in a goal or in a round puts the conditions that need it
+//! into [`Problem::uncovered`]. A hypothesis without formula is left out and is listed there as well: what is proved without it holds, and
+//! a counterexample shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
 
 mod conditions;
 mod duties;

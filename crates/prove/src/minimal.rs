@@ -1,6 +1,6 @@
-//! Proofs cut down to what they need, for whoever reads or checks them.
+//! Minimises proofs for explanations and certificates.
 //!
-//! That takes about as long as finding a proof, so it is a step of its own: who only wants the verdict does without.
+//! That takes about as long as finding a proof, so it is a separate step, skipped when only the verdict is needed.
 
 use crate::ground;
 use crate::prove::{Method, Proof, Settings, Verdict};

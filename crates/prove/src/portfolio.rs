@@ -55,8 +55,8 @@ pub(crate) const BY_LEMMAS: (Attempt, u32) = (Attempt::Ground(Slice::Lemmas, Man
 /// What is tried first where the goal does not count: most such conditions take a few hundredths of a second, and for the others it
 /// matters most to leave out what is not needed.
 pub(crate) const FIRST: [(Attempt, u32); 2] = [(Attempt::Ground(Slice::Universal, Manner::Plain), 1), (Attempt::Core(2, Manner::Heavy), 3)];
-/// What is tried then where a number is a parameter: two or three processes tell little, as n > 4·f leaves no room for f = 1 then.
-/// Elsewhere nobody asks about four, which takes a second.
+/// What is tried then where a number is a parameter: two or three processes show little, as n > 4·f leaves no room for f = 1 then.
+/// Elsewhere four processes are not tried, as that takes a second.
 pub(crate) const PARAMETRIC: [(Attempt, u32); 3] =
     [(Attempt::Ground(Slice::Universal, Manner::Plain), 20), (Attempt::Core(4, Manner::Heavy), 24), (Attempt::Large, 160)];
 /// One pass of attempts, with their shares of its time. Passes follow each other, each with another seed and [`GROWTH`] times as long,

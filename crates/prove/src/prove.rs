@@ -1,7 +1,7 @@
 //! The portfolio: every condition of a problem, on all cores, with the means that suit it.
 //!
-//! Each goes to the ground engine, with fewer hypotheses first; where the goal does not count, soon with only those that few processes
-//! need; then to the solver with its quantifiers, to a finite search for a counterexample, and to the engine again in other ways, in
+//! Each goes to the ground engine, with fewer hypotheses first; where the goal has no cardinality, soon with only the hypotheses needed for
+//! small n; then to the solver with its quantifiers, to a finite search for a counterexample, and to the engine again in other ways, in
 //! passes that take longer and longer. Each attempt begins in a fresh solver state with terms of its own, so that the outcome does not
 //! depend on which condition ran before, nor on the number of threads.
 
@@ -99,8 +99,8 @@ pub fn prove(problem: &Problem, settings: &Settings, done: &(dyn Fn(&Proof) + Sy
     Ok(proofs)
 }
 
-/// The same for several problems. A thread that has nothing left to do for one begins with the next: nobody waits for the last condition of
-/// each. `ended` gets the answers of one problem after the other, in their order; both say which problem it is, from 0.
+/// The same for several problems. A thread that has nothing left to do for one begins with the next: no thread waits for the last condition
+/// of each. `ended` gets the answers of one problem after the other, in their order; both say which problem it is, from 0.
 ///
 /// # Errors
 /// When the solver cannot be started or dies.

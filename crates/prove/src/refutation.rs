@@ -1,4 +1,4 @@
-//! A refuted condition told to a person: the processes before and after, what is broken, and whether the program takes the same step.
+//! Explains a refuted condition: the processes before and after, what is broken, and whether the program takes the same step.
 //!
 //! Worked example, One-Third Rule with an invariant that is too weak:
 //!
@@ -90,7 +90,7 @@ fn constants(reader: Reader<'_>) -> Vec<(String, String)> {
 /// How often a name is primed in a condition over several rounds.
 const MOST_COPIES: usize = 9;
 
-/// A row for each process: fields from copy to copy, then whom it hears, then whatever else is said of it.
+/// A row for each process: fields from copy to copy, then its heard-of set, then its other symbols.
 fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let mut rows = vec![vec!["process".to_string()]];
     rows.extend((0..reader.model.n).map(|p| vec![format!("p{p}")]));
@@ -113,7 +113,7 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
                 .map(|prime| reader.text(field.name, prime, &field.sort, &[crate::finite::Element::Member(p as u32)]))
                 .collect();
             values.dedup();
-            // Who does not follow the text has no state.
+            // A Byzantine process has no state.
             let faulty = reader.is_faulty(heardof_core::Pid::new(p));
             row.push(if faulty { "–".into() } else { values.join(" → ") });
         }

@@ -1,8 +1,8 @@
 //! Which hypotheses to use: an attempt with fewer is faster where they suffice, and sound in any case.
 //!
-//! Worked example: that estimates are inputs, `∀i. ∃j. x(i) = input(j)`, speaks of the inputs; a goal about locked values does not, nor
-//! does the round. [`Slice::Spoken`] leaves it out. "The estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two
-//! processes along, with all their heard-of sets; [`Slice::Universal`] does without.
+//! Worked example: that estimates are inputs, `∀i. ∃j. x(i) = input(j)`, mentions the inputs; a goal about locked values does not, nor does
+//! the round. [`Slice::Spoken`] leaves it out. "The estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two processes
+//! along, with all their heard-of sets; [`Slice::Universal`] leaves it out.
 
 pub use crate::portfolio::Slice;
 

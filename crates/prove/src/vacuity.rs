@@ -1,4 +1,4 @@
-//! Can the hypotheses of a condition all be true? If not, its proof says nothing.
+//! Can the hypotheses of a condition all be true? If not, its proof is vacuous.
 //!
 //! Each distinct set of hypotheses is asked for a model with few processes, the largest sets first: what satisfies a set satisfies every
 //! part of it. Where none is found the hypotheses are given to the prover with the goal `false`; if it proves that, they contradict each

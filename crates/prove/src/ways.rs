@@ -1,7 +1,7 @@
-//! Ways that have led to proofs, so that the next time they are tried first.
+//! Records the attempts that led to proofs, so that they are tried first the next time.
 //!
-//! Half of the time of a proof goes into attempts that lead nowhere. Which one does is the same every time, as long as the text is: a way says it in a line. It
-//! proves nothing; the attempt is made again, and if it fails, all others follow.
+//! Half of the time of a proof goes into attempts that fail. The same attempt succeeds every time while the algorithm is unchanged, and a
+//! *way* records it in one line. A way proves nothing: the attempt is made again, and if it fails, all others follow.
 
 use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, GROWTH, PARAMETRIC, PASS, SHARE, STEPS};
 use std::collections::BTreeMap;

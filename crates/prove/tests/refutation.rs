@@ -94,7 +94,7 @@ fn the_broken_part_is_named_and_the_program_takes_the_step() {
     }
 }
 
-/// What is received instead of what was sent is replayed, too; who does not follow the text has no step to replay.
+/// What is received instead of what was sent is replayed, too; a Byzantine process has no step to replay.
 #[test]
 fn forged_messages_are_replayed() {
     if let Err(error) = locate(&Choice::Z3) {

@@ -104,7 +104,7 @@ pub fn compiled(attrs: &[Attribute], errors: &mut Errors) -> bool {
     true
 }
 
-/// Reports attributes that nobody knows, on the item and on its parts.
+/// Reports unknown attributes on the item and on its parts.
 pub fn check(item: &Item, errors: &mut Errors) {
     let on_items = "the attributes are `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, `#[pure]` and `#[native(\"why\")]`";
     let items = [&READERS[..], &["native"]].concat();

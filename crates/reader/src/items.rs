@@ -110,7 +110,7 @@ pub struct Items {
     pub children: Vec<Child>,
     /// The algorithms in `heardof::cli!(..)`.
     pub programs: Vec<syn::Type>,
-    /// Macros that may write items, which nobody reads.
+    /// Macros that may generate items. The reader does not expand them.
     pub macros: Vec<String>,
 }
 

@@ -128,7 +128,7 @@ impl World<'_> {
         };
         let key = |sort: Box<Sort>| match unordered(&sort, &scope.bounds) {
             Some(parameter) => {
-                // Inside a struct the one who uses it has to promise the order.
+                // Inside a struct, the code that uses the struct has to provide the `Ord` bound.
                 let asked = self.asked.borrow().clone().filter(|_| !self.inside.borrow().is_empty());
                 let (module, path) = asked.unwrap_or_else(|| (scope.module, path.clone()));
                 let help = format!("write `{parameter}: Value + Ord`");

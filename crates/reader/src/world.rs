@@ -79,7 +79,7 @@ pub struct Module {
 enum Home {
     /// It is this.
     Inside(usize),
-    /// It is that of this folder, which is read when somebody asks.
+    /// It is that of this folder, which is read on demand.
     Folder(PathBuf),
     /// There is none.
     Root,
@@ -122,7 +122,7 @@ pub struct World<'l> {
     errors: RefCell<Vec<Diagnostic>>,
     /// The names that are being looked for: a circle of imports ends here.
     pub(crate) seeking: RefCell<Vec<(usize, String)>>,
-    /// What names mean, as far as somebody asked.
+    /// The names resolved so far.
     pub(crate) meanings: RefCell<BTreeMap<(usize, Space, String), Option<Found>>>,
     /// The types that are being read: one that contains itself ends here.
     pub(crate) inside: RefCell<Vec<(usize, usize)>>,

@@ -78,7 +78,7 @@ pub enum Sibling {
     Function,
     /// `x.f(..)`
     Method,
-    /// A marked function: a formula of its own, nobody calls it.
+    /// A marked function: a formula of its own, which cannot be called.
     Marked,
 }
 
@@ -130,7 +130,7 @@ pub fn function(sig: &Signature, body: &Block, native: Option<&str>, rules: &Rul
     lowered
 }
 
-/// How deep the lists of a text may nest: as deep as those who read it allow.
+/// How deep the lists of a text may nest: as deep as its parsers allow.
 const MAX_DEPTH: usize = 200;
 
 /// What is known of a variable.

@@ -186,7 +186,7 @@ pub enum Outcome {
     /// Accepted, and rightly: the assumptions are those that they were, and a second solver accepts the steps, too. A proof of the same
     /// condition by another step.
     StillAProof,
-    /// Accepted, and nobody knows why.
+    /// Accepted without a known reason.
     Wrong(String),
 }
 

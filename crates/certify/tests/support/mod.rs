@@ -1,4 +1,4 @@
-//! Expressions of certificates, read and written by themselves: for tests, and for whoever corrupts certificates.
+//! A separate reader and writer for the expressions of certificates, used by tests and by the code that corrupts certificates.
 
 use std::fmt;
 

@@ -4,7 +4,7 @@
 //! moment the states of an asynchronous run are a *cut* of a lock-step run, with process i in the state that it has there at some round
 //! r_i. A claim that holds of every lock-step state holds of every cut if
 //!
-//! * it speaks of **each process by itself**: of its state, of the first states, of what nobody ever assigns; or
+//! * it speaks of **each process by itself**: of its state, of the first states, of fields never assigned; or
 //! * it speaks of **outputs that stay**: fields that never change once set. At the latest of the rounds r_i every output of the cut is
 //!   set to the same, and perhaps others are as well; so a claim that stays true when outputs are taken back is true of the cut.
 //!   (Termination, that *in the end* something is so, has to stay true when outputs are added.)
@@ -18,9 +18,10 @@
 //! Passes: `flat` puts helpers in their place and renames closures' parameters apart; `trend` finds what a formula does when outputs are
 //! set; `handed` finds what relies on outputs being equal; [`transfers`] puts them together.
 //!
-//! Worked example: `s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() ==
-//! s[j].decision()))` is flattened to a formula over the field `decision`. Whoever is set in the cut is set to the same in lock-step: the
-//! left side can only become true, and where it is true in the cut both decisions are fixed. So agreement transfers.
+//! Worked example:
+//! `s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() == s[j].decision()))` is
+//! flattened to a formula over the field `decision`. A decision that is set in the cut has the same value in lock-step: the left side can
+//! only become true, and where it is true in the cut both decisions are fixed. So agreement transfers.
 //! `s.forall_pairs(|i, j| s[i].x == s[j].x)` does not: `x` changes, and the two may be in different rounds.
 
 mod flat;
@@ -92,8 +93,8 @@ pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
     algorithm.specs.iter().filter(is_told).map(|spec| spec.name.clone()).collect()
 }
 
-/// Whether a process may be told the outputs of another. It may not where a claim would hold of what applications are told if nobody were, and
-/// does not otherwise.
+/// Whether the outputs of one process may be forwarded to another. False if a claim transfers to what applications see without forwarding,
+/// but not with it.
 pub fn passes_on(algorithm: &Algorithm) -> bool {
     let with = Reading::new(algorithm);
     let without = Reading { unequal: BTreeSet::new(), ..Reading::new(algorithm) };

@@ -43,7 +43,7 @@ pub fn calculated(algorithm: &Algorithm) -> Result<BTreeSet<Sort>, SortError> {
     Ok(numbers(algorithm)?.sorts)
 }
 
-/// Whether a process may count without an end that anybody reaches: it adds in a word of 32 bits or more.
+/// Whether a process may count without a practical bound: it adds in a word of 32 bits or more.
 ///
 /// # Errors
 /// When the sorts of the text do not fit.

@@ -117,7 +117,7 @@ impl Round<Walk> for Back {
     }
 }
 
-/// The dumb twin: a matrix of what everybody sends everybody, erased where it is not heard.
+/// The naive reference: a matrix of the messages between all pairs of processes, with those that are not heard erased.
 fn dumb_step<P: Process>(system: &System<P>, choice: &Choice<P>) -> Vec<P> {
     struct Dumb<'a, P: Process>(&'a System<P>, &'a Choice<P>);
     impl<P: Process> RoundVisitor<P> for Dumb<'_, P> {

@@ -1,9 +1,10 @@
 //! One process type for all texts: node, simulator and drivers are compiled for it once.
 //!
-//! A process type says much without having a value: the sort of its messages, who coordinates, how many rounds there are. Of [`TextProcess`] a
-//! [`Program`] says it, the one *in force* in this thread: [`Program::in_force`]. Several programs run side by side in threads of their own, or one
-//! after the other. A thread that is started inside gets the program by [`InForce`]. Where there is none the first question panics and says so; and
-//! what compiled types say by constants is no constant here, so that code that reads one for a text does not compile.
+//! A process type provides much without a value: the sort of its messages, the coordinator, the number of rounds. For [`TextProcess`] these
+//! come from the [`Program`] that is *in force* in this thread: [`Program::in_force`]. Several programs run side by side in threads of
+//! their own, or one after the other. A thread that is started inside gets the program by [`InForce`]. Without a program the first query
+//! panics and names the cause. The associated constants of compiled types have no value here, so code that reads one for an interpreted
+//! algorithm does not compile.
 
 use super::step::{Given, Step, Surroundings, TextInput, TextParameters, TextProcess, TextRequest};
 use super::subject::{HeardIn, Snapshot, Subjects};

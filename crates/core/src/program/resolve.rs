@@ -145,7 +145,7 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    /// From here on it is known who coordinates: `None` if nothing is written.
+    /// Sets the coordinator function for the code resolved from here on: `None` if the algorithm defines none.
     pub(super) fn with_coordinator(&mut self, coordinator: Option<&Routine>) {
         self.total = Total::with(coordinator.map(|routine| &routine.body));
     }

@@ -9,7 +9,7 @@ use crate::{Phase, Pid, Set};
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-/// A value of any sort. Which sort it has is known to those who handle it.
+/// A value of any sort. The code that handles it knows the sort.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct AnyValue {
     /// How many layers of `Some` are around it.

@@ -1,10 +1,10 @@
 //! Replay: the lock-step model on recorded heard-of sets.
 //!
 //! 1. *Admission.* All traces must be of one run of this algorithm: same name, fingerprint, cluster, size and parameters, each process
-//!    once, and nobody heard a process whose trace is not there. Otherwise nothing is replayed.
-//! 2. *Rounds.* Round by round, the processes that recorded the round act; the machine says what they must have heard and where they must
-//!    be now. Every digest is compared. Who crashed has no further record and stays; what it sent in the round after its
-//!    last record can still be computed, and heard, for a record is written before anything of the next round is sent.
+//!    once, and a trace for every process that was heard. Otherwise nothing is replayed.
+//! 2. *Rounds.* Round by round, the processes that recorded the round act; the machine computes what they must have heard and where they
+//!    must be now. Every digest is compared. A crashed process has no further record and stays unchanged; what it sent in the round after
+//!    its last record can still be computed, and heard, for a record is written before anything of the next round is sent.
 //! 3. *Predicates.* The safety predicates of the specification are evaluated in every round, over the processes that recorded it: of
 //!    the others one may assume that they heard what the predicate asks for.
 //! 4. *Forwarded outputs* must be outputs of some process that came to them by its rounds.
@@ -28,7 +28,7 @@ pub const MAX_MISMATCHES: usize = 100;
 pub struct Replay {
     /// How many (process, round) pairs were executed and compared.
     pub process_rounds: usize,
-    /// How many rounds there are: one more than the last that somebody recorded.
+    /// How many rounds there are: one more than the last that any process recorded.
     pub rounds: usize,
     /// How many of them every process that had not halted recorded.
     pub complete_rounds: usize,
@@ -123,7 +123,7 @@ pub enum ReplayError {
     Missing {
         /// The process.
         process: Pid,
-        /// Who heard it.
+        /// The process that heard it.
         heard_by: Pid,
         /// When.
         round: usize,
@@ -284,7 +284,7 @@ impl<'a> Run<'a> {
             first[id.index()] = Some(machine.init(&input, &at).map_err(stuck)?);
             init_drew[id.index()] = at.drew.get();
         }
-        // A process without a trace was heard by nobody: any state will do for it, since nothing below looks at it.
+        // A process without a trace was never heard: any state will do for it, since nothing below looks at it.
         let any = first.iter().flatten().next().cloned().ok_or(ReplayError::Empty)?;
         let first: Vec<Datum> = first.into_iter().map(|state| state.unwrap_or_else(|| any.clone())).collect();
         let safety: Vec<usize> = (0..algorithm.specs.len()).filter(|k| algorithm.specs[*k].kind == SpecKind::Safety).collect();
@@ -364,7 +364,7 @@ impl<'a> Run<'a> {
             Moment { id, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
         };
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
-        // Only what somebody hears is computed: a process whose recording ends in a panic of `send` must not panic here.
+        // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
         let is_heard = |q: Pid| !halted[q.index()] && choice.acting.any(|p| choice.heard[p.index()].contains(&q));
         let send =
             |q: Pid| if is_heard(q) { machine.send(k, &self.system.now[q.index()], &moments[q.index()]) } else { Ok(Outbox::Silent) };
@@ -448,7 +448,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Forwarded outputs must be somebody's own.
+    /// A forwarded output must be one that some process computed itself.
     fn finish(mut self) -> Result<Replay, ReplayError> {
         let known: Vec<(&'static str, Datum)> =
             self.report.outcomes.iter().flat_map(|o| o.outputs.iter().map(|(name, value, _)| (*name, value.clone()))).collect();

@@ -1,4 +1,4 @@
-//! A marked function is nobody's helper.
+//! A marked function cannot be called as a helper.
 
 mod base;
 use base::*;

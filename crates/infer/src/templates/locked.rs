@@ -1,8 +1,8 @@
-//! Once somebody decided, a value is locked: the heart of every proof of agreement.
+//! Once a process has decided, a value is locked: the heart of every proof of agreement.
 //!
-//! `locked = nobody has a mark, or some value v has a lock and whoever speaks says v`. Three choices: which marks (decided; decided or
-//! another mark), which lock (a quorum holds v; all hold v; a quorum carries stamps of a phase since t and all of these hold v), and who
-//! speaks (the decided; a second option as well; everybody, by one of two options).
+//! `locked = no process has a mark, or some value v has a lock and every speaker holds v`. Three choices: which marks (decided; decided or
+//! another mark), which lock (a quorum holds v; all hold v; a quorum carries stamps of a phase since t and all of these hold v), and which
+//! speakers (the decided; a second option as well; every process, by one of two options).
 
 use super::{Filled, Mark, i, marks, share, some_value};
 use crate::build::{and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var};
@@ -56,7 +56,7 @@ fn locks(words: &Vocabulary) -> Vec<(String, Lock)> {
     out
 }
 
-/// A quorum carries stamps of some phase t or later, and whoever does so holds v.
+/// A quorum carries stamps of some phase t or later, and every process with such a stamp holds v.
 fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
     let (x, stamp) = (x.to_string(), stamp.to_string());
     Box::new(move |said| {
@@ -67,7 +67,7 @@ fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
     })
 }
 
-/// What is said of process `i`: that whoever holds these options holds v.
+/// The claims about process `i`: if it has set these options, they hold v.
 fn speakers(words: &Vocabulary, decision: &str) -> Vec<(String, Vec<Expr>)> {
     let is = |o: &str| method("is", at(i(), o), [var("v")]);
     let says = |o: &str| implies(Mark::Holds(o).of(i()), is(o));

@@ -83,7 +83,8 @@ impl Clauses {
         }
     }
 
-    /// Of an image: everybody's value is in it, and it has not more elements than there are processes whose values these are.
+    /// For an image: it contains the value of every process that satisfies the premise, and has no more elements than there are such
+    /// processes.
     fn assume_image(&mut self, terms: &mut Terms, fun: Fun, parameters: &[Var], (i, premise, value): (Var, Term, Term)) {
         let fresh = |terms: &mut Terms, old: Var| {
             let new = terms.variable("b", terms.variable_sort(old));

@@ -102,7 +102,7 @@ fn comprehensions_share_a_functor_up_to_parameters() {
     assert_eq!(clauses.definitions.len(), 1);
 }
 
-/// Who left a set in a round: the same before the round is nobody, and a certificate could not name it.
+/// The processes that left a set in a round: the twin of that set before the round is empty, and a certificate could not name it.
 #[test]
 fn an_empty_twin_has_no_functor() {
     let mut b = Bench::new();

@@ -3,8 +3,8 @@
 //! Worked example: `∀i. (decided(i) ⇒ decision(i) = 0) ∧ x(i) = 0` is false where p1 decided 1. What is broken is, for i = p1, where
 //! `decided(p1)`: `decision(p1) = 0`, that is, `1 = 0`.
 //!
-//! Of `∃v. A ∧ B` no v is right; for the few that make most of the conjuncts true it is said which one fails. Of `A ∨ B` both are false,
-//! and each is explained.
+//! If `∃v. A ∧ B` is false, the failing conjunct is reported for the few v that make most conjuncts true. If `A ∨ B` is false, both parts
+//! are explained.
 
 use super::evaluate::{Evaluation, Obstacle};
 use super::model::{Element, Model};
@@ -167,7 +167,7 @@ impl<'a> Search<'a> {
     fn no_choice(&mut self, formula: Term, vars: &[Var], body: Term) -> Result<Broken, Obstacle> {
         let mut ranked: Vec<((bool, usize), Choice)> = vec![];
         self.choices(vars, body, &mut vec![], &mut |search, choice| {
-            // A number that occurs nowhere is nobody's idea of a witness.
+            // A number that occurs nowhere is not a plausible witness.
             let occurs = choice.iter().all(|(_, value)| search.occurs(value));
             ranked.push(((occurs, search.true_parts(body)?), choice.clone()));
             Ok(false)

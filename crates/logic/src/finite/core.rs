@@ -1,4 +1,4 @@
-//! Which formulas contradict each other when there are few processes: a guess at which do for every n.
+//! An unsatisfiable core for few processes, as a guess at the formulas that contradict each other for every n.
 //!
 //! Worked example: of `∀i. x(i) = v`, `∀i. decided(i)` and `∃i. x(i) ≠ v` the first and the third, for n = 1 already.
 
@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 const MOST_QUESTIONS: usize = 3;
 
 /// The numbers of some formulas that have no common model of `n` processes in the universe tried first, few but perhaps not the fewest;
-/// none if there is such a model, or if nobody can tell.
+/// none if there is such a model, or if the search is inconclusive.
 ///
 /// # Errors
 /// When the solver is gone.

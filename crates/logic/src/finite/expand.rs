@@ -4,8 +4,8 @@
 //! `(S(x(0)) ∨ ite(HO(0,0),1,0) + ite(HO(0,1),1,0) ≤ 1) ∧ (S(x(1)) ∨ ..)`.
 //!
 //! Processes and elements of opaque sorts become the integers from 0. A set becomes a predicate, a set as an argument the number whose
-//! binary digits say who is in it. Quantifiers over numbers try the numbers of a [`Scope`] only, and a function of numbers is given one
-//! value for all others: this is a guess, so that a model counts only when `evaluate` has found it right.
+//! binary digits mark its members. Quantifiers over numbers try the numbers of a [`Scope`] only, and a function of numbers is given one
+//! value for all others: this is a guess, so that a model counts only when `evaluate` has validated it.
 
 use super::Obstacle;
 use super::model::{Element, Model};
@@ -297,7 +297,7 @@ impl Expander<'_> {
             _ => Err(self.strange(set)),
         }
     }
-    /// Who may be in a set, and when.
+    /// The possible members of a set, each with its condition.
     fn members(&mut self, set: Term) -> Result<Vec<(Element, Term)>, Obstacle> {
         let sort = self.source.sort(set).element().ok_or_else(|| self.strange(set))?;
         let mut members = Vec::new();

@@ -1,4 +1,4 @@
-//! A model for people: what does not depend on a process, then a row for each process, then what is left.
+//! Prints a model: the symbols that do not depend on a process, then a row for each process, then the rest.
 //!
 //! ```text
 //! n = 2

@@ -1,9 +1,9 @@
 //! The number of processes at which the thresholds of formulas leave least room.
 //!
-//! More than 2n/3 are 5 of 6, and 5 of 7: only the latter is as few as it gets. A quorum that is too small may show only where every quorum is
-//! that small, and that may be beyond the sizes that are searched first.
+//! More than 2n/3 are 5 of 6, and 5 of 7: only the latter exceeds the threshold by the smallest margin. A quorum that is too small may show
+//! only where every quorum is that small, and that may be beyond the sizes that are searched first.
 //!
-//! Worked example: `3·|A| > 2·n` and `2·|B| > n` are both missed by least with n = 7, as 3·5 − 2·7 = 1 and 2·4 − 7 = 1.
+//! Worked example: `3·|A| > 2·n` and `2·|B| > n` both hold by the smallest margin with n = 7, as 3·5 − 2·7 = 1 and 2·4 − 7 = 1.
 
 use crate::term::linear::difference;
 use crate::term::{Term, TermNode, Terms};

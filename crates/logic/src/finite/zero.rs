@@ -1,7 +1,7 @@
-//! Counterexamples with the values that programs have.
+//! Shifts the values of a counterexample into the range that programs use.
 //!
-//! Where values are only compared, a model stays one when all of them are moved. Worked example: x = −1, 2 becomes x = 0, 3; a set {−1}
-//! becomes {0}, and what a function said of −1 it says of 0.
+//! Where values are only compared, a model remains a model when all values are shifted. Worked example: x = −1, 2 becomes x = 0, 3; a set
+//! {−1} becomes {0}, and a function's value at −1 becomes its value at 0.
 
 use super::evaluate;
 use super::model::{Element, Model, Table};
@@ -55,7 +55,7 @@ mod tests {
     use crate::term::Role;
     use std::collections::{BTreeMap, BTreeSet};
 
-    /// Everybody holds a value of his set, and the function leads from the value back to who holds it.
+    /// Every process holds a value of its set, and the function maps the value back to that process.
     #[test]
     fn sets_and_functions_of_values_move_along() {
         let mut terms = Terms::new();

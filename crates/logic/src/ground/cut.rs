@@ -10,10 +10,10 @@
 //! literature on quorums is an instance: two majorities meet, `A ⊆ B ⇒ |A| ≤ |B|`, k sets larger than (k−1)/k of n have a common
 //! element.
 //!
-//! A **type** says of an element which sets it is in. The relevant linear literals L are refuted by counting when no distribution of n
-//! elements over the admissible types has the cardinalities that L asks for; Farkas' lemma then gives (a, b) as a combination of rows
-//! of L. [`propose`] finds the sparsest such combination for the types known so far; the caller then asks the solver whether an element
-//! of another type exceeds b. If none does, the rule's first disjunct is a lemma; otherwise the type is new and the search goes on.
+//! A **type** lists the sets that an element is in. The relevant linear literals L are refuted by counting when no distribution of n
+//! elements over the admissible types has the cardinalities that L asks for; Farkas' lemma then gives (a, b) as a combination of rows of L.
+//! [`propose`] finds the sparsest such combination for the types known so far; the caller then asks the solver whether an element of
+//! another type exceeds b. If none does, the rule's first disjunct is a lemma; otherwise the type is new and the search goes on.
 
 use super::lp::{self, Bound};
 use super::rows::{Row, Unknown};

@@ -87,7 +87,7 @@ impl Instances {
             let making = self.making.entry(k).or_insert_with(|| making(terms, clause, bounds.counted)).clone();
             self.extend(terms, model, &pools, bounds.level, (k, clause, &making), &mut chosen, Cost::default(), &mut found);
         }
-        // The premise of a transitive relation may be a literal that nobody has asked about yet. One term for each value will do.
+        // The premise of a transitive relation may be a literal that no formula contains yet. One term for each value will do.
         if found.falsified.is_empty() && !matched.is_empty() {
             let pools: BTreeMap<_, _> = pools.into_iter().map(|(sort, pool)| (sort, one_each(pool))).collect();
             for (k, clause) in matched {

@@ -1,8 +1,8 @@
-//! A model of the ground formulas, and what it says of other terms.
+//! A model of the ground formulas, and its extension to other terms.
 //!
-//! The solver gives the value of every application that it was told of; what it was not told of has the most frequent value of its
-//! function. Any completion is a model of the ground formulas; this one keeps new terms inconspicuous. All values are integers:
-//! truth values 0 and 1, elements of uninterpreted sorts numbered as they appear.
+//! The solver gives the value of every application that was sent to it; any other application gets the most frequent value of its function.
+//! Any completion is a model of the ground formulas; this one keeps new terms inconspicuous. All values are integers: truth values 0 and 1,
+//! elements of uninterpreted sorts numbered as they appear.
 
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;

@@ -1,9 +1,8 @@
-//! The facts that a refutation needs, of all that a search asserted.
+//! Reduces the facts that a search asserted to those that the refutation needs.
 //!
-//! A search asserts hundreds of instances, most of them against models that later facts exclude anyway. The solver names some that
-//! contradict each other; asked again about these alone, it names fewer; and then each that can be spared is taken out, the youngest
-//! first, so that what remains speaks of as few new terms as possible. The instances by which a counting lemma excludes an element are
-//! cut down in the same way.
+//! A search asserts hundreds of instances, most of them against models that later facts exclude anyway. The solver returns an unsatisfiable
+//! core, and a smaller one when asked about that core alone. Then every redundant fact is removed, the newest first, so that the rest
+//! mentions as few new terms as possible. The instances by which a counting lemma excludes an element are cut down in the same way.
 //!
 //! Worked example: of `p(a)`, `p(b)`, `∀`-instances `p(a) ⇒ q(a)`, `p(b) ⇒ q(b)` and `¬q(a)` the first, the third and the last remain.
 

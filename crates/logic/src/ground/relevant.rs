@@ -33,7 +33,8 @@ impl Generations {
     pub fn witness(&mut self, fun: Fun, generation: u32) {
         self.witnesses.insert(fun, generation);
     }
-    /// Enters Skolem functions that give who holds a value: of a constant they are as old, which says nothing without its holder.
+    /// Registers the Skolem functions that give the holder of a value. Applied to a constant they have its generation, because the constant
+    /// is of no use without its holder.
     pub fn holders(&mut self, holders: &BTreeSet<Fun>) {
         if self.holders.len() != holders.len() {
             self.holders.clone_from(holders);

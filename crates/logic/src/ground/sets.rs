@@ -1,4 +1,4 @@
-//! The sets that count in a model: those of one sort of elements, one for each functor and values of its arguments.
+//! The sets that are counted in a model: those of one sort of elements, one for each functor and values of its arguments.
 //!
 //! Worked example: where a = b in the model, `{j | x(j) = a}` and `{j | x(j) = b}` are one set, called by the older of the two; the
 //! literal `2·|{j | x(j) = b}| > n` bounds it from below.

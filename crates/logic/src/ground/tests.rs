@@ -102,7 +102,7 @@ fn counting_arguments_are_found_and_no_others() {
         (format!("(assert (> {image} 0))(assert (forall ((i Pid)) (> (x i) 3)))(assert (forall ((i Pid)) (< (x i) 4)))"), true),
         ("(assert (set.subset U W))(assert (> (set.card U) (set.card W)))".to_string(), true),
         ("(assert (set.subset U W))(assert (>= (set.card U) (set.card W)))".to_string(), false),
-        // What is left out is x(p), which is known from the start, though not that somebody has it.
+        // What is left out is x(p), which is known from the start, though not that some process has it.
         (format!("(assert (> {image} (+ 1 {others})))"), true),
         (format!("(assert (> {image} {others}))"), false),
         (format!("{alike}(assert (> (set.card U) (+ 1 (set.card W))))"), true),

@@ -1,13 +1,13 @@
 //! Sets of values: elements that their cardinalities force.
 //!
-//! There is no number of all values, so that the counting rule has b = 0 for them, and of its instances one is used:
+//! The number of values is unknown, so the counting rule has b = 0 for them. One instance of the rule is used:
 //!
 //! ```text
 //! |A| ≤ |B| + Σ_{e ∈ E} ([e ∈ A] − [e ∈ B])   ∨   some w outside E is in A and not in B
 //! ```
 //!
 //! E are the elements that are known to be in A and not in B; without B the rule says that A has more elements than E. Worked example:
-//! `|A| ≥ |B| + 2` gives a w in A∖B; in the next model that is known, and another one comes of E = {w}.
+//! `|A| ≥ |B| + 2` gives a w in A∖B; in the next model w is known, and E = {w} gives another element.
 
 use super::model::{Model, Value};
 use super::price;

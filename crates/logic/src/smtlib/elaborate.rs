@@ -1,4 +1,4 @@
-//! Commands and terms: names are looked up, binders get variables of their own, definitions are put in place.
+//! Commands and terms: names are looked up, binders get variables of their own, definitions are inlined.
 //!
 //! Worked example: after `(define-fun big ((S (Set Pid))) Bool (> (set.card S) 1))` the term `(big (HO p))` is read as
 //! `1 < |HO(p)|`: the body is read again with `S` standing for `HO(p)`.
@@ -136,7 +136,7 @@ impl Reader {
         let text = self.unused(name)?;
         let result_type = self.types.read(result)?;
         let (names, types): (Vec<String>, Vec<Type>) = self.bindings(arguments)?.into_iter().unzip();
-        // Read once with variables for its arguments, so that a definition is wrong even if nobody uses it.
+        // Read once with variables for its arguments, so that errors in an unused definition are reported too.
         let mark = self.scope.len();
         for (name, ty) in names.iter().zip(&types) {
             self.bind(name, ty)?;

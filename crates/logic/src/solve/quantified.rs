@@ -1,7 +1,7 @@
 //! A prover that leaves quantifiers to the solver and knows little of cardinalities.
 //!
-//! Processes become an uninterpreted sort, sets predicates, and every cardinality a function of the set's free variables, of which only
-//! the following is said (all of it true of cardinalities, so that `unsat` is right; a model means nothing):
+//! Processes become an uninterpreted sort, sets predicates, and every cardinality a function of the set's free variables, of which only the
+//! following is asserted (all of it true of cardinalities, so that `unsat` is right; a model means nothing):
 //!
 //! * 1 ≤ n, and where nothing else is counted, n = 1 exactly when all processes are the same;
 //! * 0 ≤ |S|, and |S| = 0 exactly for the empty set; for sets of processes |S| ≤ n, and |S| = n exactly for the set of all;

@@ -1,9 +1,9 @@
-//! Functions of sets that an assertion defines are put in place.
+//! Inlines functions of sets that an assertion defines.
 //!
-//! Worked example: from `∀X. maj(X) ⇔ |X| > n/2` and `maj(A)` remains `|A| > n/2`. The definition goes: whatever the rest says, `maj` can
-//! be chosen so that it holds. A function is defined when both sides of the equation have the same variables, each an argument of its
-//! own, and it does not occur on the other side. Only functions that take sets are put in place; others are small enough as tables, and
-//! their definitions help an instantiation to find what matters.
+//! Worked example: from `∀X. maj(X) ⇔ |X| > n/2` and `maj(A)` remains `|A| > n/2`. The definition is dropped: whatever the other assertions
+//! are, `maj` can be chosen so that it holds. A function is defined when both sides of the equation have the same variables, each an
+//! argument of its own, and it does not occur on the other side. Only functions that take sets are inlined; others are small enough as
+//! tables, and their definitions help an instantiation to find what matters.
 
 use crate::smtlib::Script;
 use crate::term::{Fun, Term, TermNode, Terms, Var};

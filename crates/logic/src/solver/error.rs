@@ -1,4 +1,4 @@
-//! What goes wrong with a solver, and what to do about it.
+//! Solver errors and their remedies.
 
 use std::fmt;
 use std::time::Duration;

@@ -30,7 +30,7 @@ pub fn fetch(folder: &Path) -> Result<(), String> {
     }
     let moved = std::fs::rename(&beside, folder);
     if moved.is_err() {
-        // Somebody else was faster.
+        // A concurrent fetch finished first.
         let _ = std::fs::remove_dir_all(&beside);
     }
     if program(folder).is_file() {

@@ -1,4 +1,4 @@
-//! Scripts that pass for a solver, for tests.
+//! Scripts that imitate a solver, for tests.
 
 use super::Choice;
 

@@ -1,7 +1,7 @@
-//! A child process at the end of two pipes, none of which can make us wait longer than we want to.
+//! A child process behind two pipes, with a time limit on every wait.
 //!
-//! Three small threads do the waiting: one writes, one reads what is answered, one collects complaints. The owner only ever waits for
-//! a channel, and that with a limit.
+//! Three small threads do the blocking I/O: one writes, one reads the answers, one collects standard error. The owner waits only on a
+//! channel, with a time-out.
 
 use std::io::{self, Read, Write};
 use std::process::{Child, Command, Stdio};
@@ -63,7 +63,7 @@ impl Process {
         thread::spawn(move || {
             let (mut stderr, mut said) = (stderr, Vec::new());
             let read = stderr.by_ref().take(COMPLAINT).read_to_end(&mut said).and_then(|_| io::copy(&mut stderr, &mut io::sink()));
-            // The receiver is gone when nobody cares any more.
+            // The receiver is gone when the output is no longer needed.
             let _ = sayings.send(String::from_utf8_lossy(&said).trim().to_string());
             read
         });
@@ -73,7 +73,7 @@ impl Process {
     /// Hands text over; it is written as fast as the process reads.
     pub(super) fn write(&self, text: String) {
         if let Some(input) = &self.input {
-            // A writer that has ended is noticed by whoever waits for an answer.
+            // A writer that has ended is noticed by the caller that waits for an answer.
             let _ = input.send(text);
         }
     }

@@ -1,4 +1,4 @@
-//! The parts of a formula, and the same formula with other variables: binders are unique, so what is used twice gets its own.
+//! Splits a formula into parts, and renames its variables: binders are unique, so a formula that is used twice needs fresh ones.
 
 use super::{Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Terms for people: `3·|{j | j ∈ HO(i) ∧ x(j) = v}| > 2·n`.
+//! Terms in mathematical notation: `3·|{j | j ∈ HO(i) ∧ x(j) = v}| > 2·n`.
 
 use super::{Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;

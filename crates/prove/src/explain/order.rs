@@ -1,6 +1,6 @@
-//! The order in which a proof is told: what is so comes first, then what follows from it, then the cases that are left.
+//! The order in which a proof is presented: facts first, then their consequences, then the remaining cases.
 //!
-//! Worked example: `a ⇒ b`, `a`, `b ⇒ c ∨ d` are told as `a`, `b`, `c ∨ d`: each formula as what remains of it after those before.
+//! Worked example: `a ⇒ b`, `a`, `b ⇒ c ∨ d` are shown as `a`, `b`, `c ∨ d`: each formula simplified by the earlier ones.
 
 use crate::term::{Sort, Term, TermNode, Terms};
 use std::collections::BTreeMap;

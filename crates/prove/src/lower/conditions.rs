@@ -209,7 +209,7 @@ impl<'a> Assembly<'a> {
         draft.assume(Origin::Frame(name), relation.frame);
         Ok(())
     }
-    /// Whoever halted hears nobody and is heard by nobody: a fact about the heard-of sets of a round.
+    /// A halted process neither hears nor is heard: a fact about the heard-of sets of a round.
     fn halting(&mut self, step: usize) -> Lowered<()> {
         if self.algorithm.halted.is_none() {
             return Ok(());

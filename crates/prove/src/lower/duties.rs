@@ -1,9 +1,9 @@
-//! What the text owes besides its specification: that every operation is defined, and that `ready` enforces what safety rests on.
+//! Proof obligations besides the specification: every operation is defined, and `ready` enforces the predicates that safety relies on.
 //!
 //! Well-definedness: on every path of `init`, `halted`, `coordinator`, `send`, `update`, `ready` and of the specification, `a - b` has
-//! `b ≤ a`, a divisor is not zero, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not known
-//! where the function is evaluated: what limits the parameters is asked about all of them, a property where the invariants hold. What is
-//! taken from a mailbox is an option and needs no condition; that no count passes 2^64 is an assumption.
+//! `b ≤ a`, a divisor is not zero, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
+//! known where the function is evaluated: a constraint on parameters must be defined for all parameters, a property where the invariants
+//! hold. What is taken from a mailbox is an option and needs no condition; that no count passes 2^64 is an assumption.
 //!
 //! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks on what it heard, each `#[safety]`
 //! predicate must hold; in any state, reachable or not. Where no round of an algorithm ever blocks, its predicates are assumptions on
@@ -29,7 +29,7 @@ impl<'a> Assembly<'a> {
                 let of = if self.algorithm.rounds.len() == 1 { "halted".to_string() } else { format!("{}/halted", round.name) };
                 self.alone("halted", halted, &of, Some(k));
             }
-            // Who sends has not heard anybody yet: what the network promises helps `update` alone.
+            // In `send` nothing has been received yet: the communication predicate is assumed for `update` only.
             let sending = self.before(k);
             let mut hearing = sending.clone();
             let obligations = match self.relation(k, 0) {

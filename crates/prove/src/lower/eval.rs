@@ -1,4 +1,4 @@
-//! Symbolic evaluation of the text: expressions to [`Value`]s, paths to conditions.
+//! Symbolic evaluation of the IR: expressions to [`Value`]s, paths to conditions.
 //!
 //! The evaluator follows the interpreter of the core step by step, with terms for values. Both branches of a choice are followed and
 //! what they assign is merged. `path` holds what must be true for control to come here, `known` that and whatever else is true where the
@@ -14,11 +14,11 @@ use super::world::{Lowered, Place, Trouble, World};
 use crate::term::{Term, TermNode, Terms, Var};
 use heardof_core::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 
-/// Who evaluates, and when: what `ctx` stands for.
+/// The evaluating process and its round: what `ctx` stands for.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Moment {
     pub(super) id: Term,
-    /// In `send`: for whom.
+    /// In `send`: the receiver.
     pub(super) receiver: Option<Term>,
     pub(super) place: Place,
     /// The round whose coin is meant; `None` in `init`.

@@ -1,4 +1,4 @@
-//! Fault models: which messages arrive as they were sent, and which processes a specification speaks of.
+//! Fault models: which messages arrive as they were sent, and which processes a specification refers to.
 //!
 //! ```text
 //! value faults:  ∀i. |{ j | j ∈ HO(i) ∧ altered(j, i) }| ≤ α     SHO(i) = { j | j ∈ HO(i) ∧ ¬altered(j, i) }

@@ -1,11 +1,12 @@
-//! Whether processes that have halted leave enough for those that wait for a good phase.
+//! Checks that a good phase is still possible after some processes have halted.
 //!
-//! A process that has halted hears nothing and is heard by nobody. A predicate that counts everybody, as `ho.min_len() == ho.n()` does, can
-//! then no longer be satisfied, and a termination that rests on it never comes. So where some process has halted and none passes on its
-//! outputs, the predicates have to hold if each process that goes on hears all that go on: a predicate that more hearing never makes false has
-//! no better chance. Of another predicate nothing is known; there it is shown that no such state exists.
+//! A halted process neither hears nor is heard. A predicate that counts all processes, such as `ho.min_len() == ho.n()`, can then no longer
+//! be satisfied, and termination that relies on it never happens. So where some process has halted and none forwards its outputs, the
+//! predicates must hold if all running processes hear each other. That is the best case for a predicate that is monotone in the heard-of
+//! sets. For any other predicate the best case is unknown, so the condition is that no such state exists.
 //!
-//! Worked example: everybody hears everybody, decides and halts. If one process decides a round before the other, the other never hears two.
+//! Worked example: every process hears all processes, decides and halts. If one process decides a round before the other, the other never
+//! hears two.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -20,7 +21,7 @@ use heardof_core::ir::SpecKind;
 
 /// When a predicate has its best chance.
 enum Best {
-    /// It does not matter who is heard.
+    /// Independent of the heard-of sets.
     Unrelated,
     /// When each process hears all that it can; then this has to hold.
     AllHeard(Term),
@@ -79,7 +80,7 @@ impl Assembly<'_> {
         })
     }
 
-    /// `terminations` do not hold, some process has halted and none passes anything on, and everybody hears as many as possible.
+    /// `terminations` do not hold, some process has halted and none forwards outputs, and every process hears as many as possible.
     fn left_waiting(&mut self, terminations: &[usize]) -> Lowered<Term> {
         let mut open = vec![];
         for spec in terminations {
@@ -130,7 +131,7 @@ fn applies(terms: &Terms, t: Term, fun: Fun) -> bool {
     matches!(terms.node(t), TermNode::App(f, _) if *f == fun)
 }
 
-/// The symbols that speak of who is heard.
+/// The symbols that describe the heard-of sets.
 struct Heard {
     /// The set of each process.
     sets: Fun,

@@ -9,8 +9,8 @@
 //! mailbox.join(f), s.join(f):  the same for all messages, or all processes (in `mailbox`)
 //! ```
 //!
-//! Where an algorithm has two such parameters, their elements are of one sort: of two semilattices, put one above the other, and it is
-//! one.
+//! Where an algorithm has two such parameters, their elements are of one sort: two semilattices, one placed above the other, form a
+//! semilattice.
 
 use super::eval::Eval;
 use super::symbols::{ELEMENT, LATTICE};

@@ -1,4 +1,4 @@
-//! The ladder of stages: what good phases lead to, and what stays.
+//! The ladder of stages: good phases lead to each stage, and every phase preserves it.
 //!
 //! The checker takes a good phase from a boundary at stage k − 1 and looks at the waypoints of stage k on the way and at the progress
 //! predicates of stage k at its end; and any phase from a boundary at stage k to its end. The conditions say the same with copies of

@@ -183,8 +183,8 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    /// Whether a mailbox, simplified by what is known, has a message: nothing where that is clear, a cardinality where its size was
-    /// asked already, else that somebody is in it.
+    /// Whether a mailbox, simplified by what is known, has a message: nothing where that is clear, a cardinality where its size was asked
+    /// already, else that some sender is in it.
     fn is_there(&mut self, m: &Mailbox) -> Term {
         let World { terms, naturals, .. } = &mut *self.world;
         let set = terms.comprehension(m.sender, m.guard);

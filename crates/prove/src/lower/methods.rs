@@ -1,4 +1,4 @@
-//! Methods of contexts, options, sets and plain values; which kind a receiver is decides what a name means, as in the interpreter.
+//! Methods of contexts, options, sets and plain values; the kind of the receiver determines what a name means, as in the interpreter.
 
 use super::eval::{Eval, Obligation, trouble};
 use super::operators::lambda;

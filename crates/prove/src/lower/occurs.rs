@@ -1,4 +1,4 @@
-//! Which values occur in a state, and formulas that only speak of such.
+//! Which values occur in a state, and formulas that refer only to such values.
 //!
 //! Worked example: in LastVoting's `∃v, t. 2·|{i | ts(i) ≥ t}| > n ∧ ∀i. (ts(i) ≥ t ⇒ x(i) = v) ∧ ..` the set is not empty, so some
 //! process has `x(i) = v` and v occurs; nothing has to be added.

@@ -1,14 +1,14 @@
 //! A round as a relation between the states before and after it.
 //!
-//! For every process: if it has not halted, `update` on its mailbox gives the new state, else the state stays. The relation is a tree
-//! of choices over equations, one choice for each condition of the text:
+//! For every process: if it has not halted, `update` on its mailbox gives the new state, else the state stays. The relation is a tree of
+//! choices over equations, one choice for each condition in `update`:
 //!
 //! ```text
 //! ∀i. if 3·|HO(i)| > 2·n then x'(i) = most_often(i) ∧ (if 3·|{j ∈ HO(i) | x(j) = most_often(i)}| > 2·n then .. else ..)
 //!     else x'(i) = x(i) ∧ ..
 //! ```
 //!
-//! What no path of `update` changes is said apart, as the frame: `∀i. vote'(i) = vote(i)`.
+//! Fields that no path of `update` changes are stated separately, as the frame: `∀i. vote'(i) = vote(i)`.
 
 use super::eval::{Eval, Moment, Obligation};
 use super::simplify::under;

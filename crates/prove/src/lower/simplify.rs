@@ -1,4 +1,4 @@
-//! What follows from what is known on a path, syntactically.
+//! Syntactic simplification under the path condition.
 //!
 //! Worked example: after `3 * mailbox.len() > 2 * n` the mailbox is not empty, so that `most_often` is there; after
 //! `is_coordinator` the destination `to(coordinator, ..)` of every message is the receiver.

@@ -1,10 +1,10 @@
-//! What specifications speak of: states of all processes, and heard-of sets.
+//! The arguments of specification functions: states of all processes, and heard-of sets.
 //!
-//! Quantifiers over processes are quantifiers. `exists_value(φ)` ranges over the values that occur in a state, now or at the start, so
-//! it is `∃v. occurs(v) ∧ φ(v)`; `occurs(v)` is left out where φ(v) implies it for everybody to see, because some process holds v
-//! ([`super::occurs`]). `exists_phase(φ)` ranges over the phases up to the current one.
+//! Quantifiers over processes are quantifiers. `exists_value(φ)` ranges over the values that occur in a state, now or at the start, so it
+//! is `∃v. occurs(v) ∧ φ(v)`; `occurs(v)` is left out where φ(v) evidently implies it, because some process holds v ([`super::occurs`]).
+//! `exists_phase(φ)` ranges over the phases up to the current one.
 //!
-//! A process that has halted hears nobody and is heard by nobody, and quantifiers over heard-of sets leave it out.
+//! A process that has halted neither hears nor is heard, and quantifiers over heard-of sets leave it out.
 
 use super::eval::{Eval, Hearing, Moment, trouble};
 use super::occurs::{Holder, occurs, pinned};
@@ -288,7 +288,7 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    /// `{ q | q has not halted and every p that has not halted hears q }`; of the secure kernel everybody hears what was sent.
+    /// `{ q | q has not halted and every p that has not halted hears q }`; for the secure kernel, the message must also be unaltered.
     fn kernel(&mut self, ho: Hearing, secure: bool) -> Lowered<Term> {
         let variable = self.terms().variable("q", Sort::Process);
         let q = self.terms().var(variable);
@@ -297,7 +297,7 @@ impl<'a> Eval<'_, 'a> {
         let body = terms.and([active, by_all]);
         Ok(terms.comprehension(variable, body))
     }
-    /// Whom everybody heard in every round before a place; after a round it is what it was and the round's kernel.
+    /// The processes that all heard in every round before a place. A round intersects this set with its own kernel.
     fn kernel_at(&mut self, place: Place) -> Lowered<Term> {
         let new = !place.start && place.copy > 0 && self.world.kernel_symbol(place.copy).is_none();
         let kernel = self.world.kernel(place);

@@ -1,11 +1,11 @@
 //! Numbers of a machine word: in which range they are, and calculations that may leave it.
 //!
-//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. The text names the word of a calculation
-//! ([`heardof_core::ir::widths`]). Of `u64`, `i64` and `usize` only the end at zero is known: that no number of 64 bits overflows is an
+//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. The IR names the word of a calculation
+//! ([`heardof_core::ir::widths`]). Of `u64`, `i64` and `usize` only the bound at zero is known: that no number of 64 bits overflows is an
 //! assumption.
 //!
-//! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a
-//! counterexample can be moved to where the program has it ([`crate::finite::from_zero`]).
+//! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a counterexample
+//! can be shifted into the program's range ([`crate::finite::from_zero`]).
 
 use super::eval::{Eval, trouble};
 use super::symbols::Symbols;
@@ -19,7 +19,7 @@ use heardof_core::ir::widths::{calculated, word_of};
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Op, Pos};
 use std::collections::BTreeMap;
 
-/// The largest number in formulas. Whoever reads them adds some of these up, far below 2^63.
+/// The largest number in formulas. Later passes add a few of these and must stay far below 2^63.
 const LARGEST_NUMBER: u64 = 1 << 50;
 
 /// How large the numbers in a term are at most, with what they are multiplied by.

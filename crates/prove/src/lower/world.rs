@@ -37,7 +37,7 @@ pub(super) struct Fact {
 pub(super) struct Place {
     /// The copy of the state; copy 0 is the state before the first round of the condition.
     pub(super) copy: usize,
-    /// Nothing has happened yet: phase 0, round 0, everybody heard everybody, and this is a first state.
+    /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an initial state.
     pub(super) start: bool,
     /// Phases begun since copy 0.
     pub(super) phases: usize,
@@ -207,7 +207,7 @@ impl<'a> World<'a> {
         Ok(self.state(copy)?.at(&mut self.terms, &[process]))
     }
 
-    /// Whom everybody heard in every round before a place.
+    /// The processes that all heard in every round before a place.
     pub(super) fn kernel(&mut self, place: Place) -> Term {
         if place.start {
             return self.terms.universe();

@@ -1,7 +1,7 @@
 //! The program takes the step that a counterexample shows: the states before, the heard-of sets and the coins are given to the compiled
 //! `send` and `update`, and the states after are compared. Ties may be resolved in any way.
 //!
-//! That the prover and the program agree on a step is what makes a counterexample one of the program, not of a translation of it.
+//! If the prover and the program agree on the step, the counterexample applies to the program and not only to its translation.
 
 use super::read::Reader;
 use crate::condition::{Condition, Problem};

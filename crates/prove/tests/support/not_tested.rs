@@ -8,6 +8,6 @@ pub fn not_tested(why: impl Display) {
     let thread = std::thread::current();
     let (test, why) = (thread.name().unwrap_or("a test"), why.to_string());
     let why = why.lines().next().unwrap_or_default().trim_end_matches(':');
-    // Nobody to tell is no reason to fail.
+    // A closed standard error is no reason to fail.
     let _ = writeln!(std::io::stderr(), "NOT TESTED: {test}: {why}");
 }

@@ -136,7 +136,7 @@ pub const FOREIGN: &[(&str, &str)] = &[
     ("replace", "read the field, then assign to it: `p.field = ..;`"),
 ];
 
-/// The name among `known` that somebody who wrote `name` may have meant.
+/// The name among `known` of which `name` may be a misspelling.
 pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let scored = known.into_iter().map(|k| (strsim::damerau_levenshtein(&name.to_lowercase(), &k.to_lowercase()), k));
     scored.min().filter(|(distance, k)| *distance <= (k.len() / 3).max(1)).map(|(_, k)| k)

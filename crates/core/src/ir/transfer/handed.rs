@@ -4,9 +4,9 @@
 //! may be the outputs of another process. Where a property says that all outputs are equal that makes no difference; elsewhere a claim that
 //! was true of every process by its own rounds may be false of what applications are told.
 //!
-//! Worked example: `s.forall(|i| s[i].ticket.is_none() || s[i].ticket == Some(i))` is true of whoever draws its own ticket, and false of a
-//! process that is told the ticket of another. `s.forall(|i| s[i].ticket.is_none_or(|t| t > 0))` is true of both, for it speaks of the output
-//! and not of whose it is.
+//! Worked example: `s.forall(|i| s[i].ticket.is_none() || s[i].ticket == Some(i))` is true of a process that draws its own ticket, and
+//! false of a process that is sent the ticket of another. `s.forall(|i| s[i].ticket.is_none_or(|t| t > 0))` is true of both, because it
+//! refers to the output and not to its owner.
 
 use super::{Claim, Look, flat};
 use crate::ir::{Algorithm, Boundary, Expr, ExprNode, Lambda, Op, Pat, Sort, Speaks, SpecKind, SpecText};

@@ -1,4 +1,4 @@
-//! Which expressions always have a value and change nothing: those need not be computed where nobody asks for them.
+//! Which expressions always have a value and change nothing: those need not be computed where their value is unused.
 //!
 //! Worked example: `implies(s[i].decision.is_some(), s.exists(|j| ..))` is a call, and compiled code computes both arguments. Where the second one
 //! cannot get stuck the result is that of `!s[i].decision.is_some() || s.exists(|j| ..)`, which most often stops at the first.
