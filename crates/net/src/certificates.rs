@@ -17,7 +17,7 @@ use std::path::Path;
 pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
     let folder = &cluster.certificates;
     fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.clone(), error })?;
-    let fail = |error: rcgen::Error| cluster.problem(format!("no certificate can be made for this cluster: {error}"));
+    let fail = |error: rcgen::Error| cluster.problem(format!("cannot create certificates for this cluster: {error}"));
     let name = format!("authority of {}", cluster.name);
     let authority = KeyPair::generate().and_then(|key| CertifiedIssuer::self_signed(authority(&name)?, key)).map_err(fail)?;
     write(&folder.join(AUTHORITY), &authority.pem(), 0o644)?;
@@ -83,7 +83,7 @@ fn signed(names: &[String], authority: &Issuer<'_, KeyPair>) -> Result<(String, 
 fn write(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
     let created = create(path, mode).and_then(|mut file| file.write_all(text.as_bytes()));
     created.map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => NetError::Certificate { path: path.into(), why: "it is there already, and stays as it is".into() },
+        ErrorKind::AlreadyExists => NetError::Certificate { path: path.into(), why: "the file exists and was not overwritten".into() },
         _ => NetError::File { path: path.into(), error },
     })
 }

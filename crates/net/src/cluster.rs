@@ -208,14 +208,14 @@ impl Cluster {
         if id < self.n() {
             return Ok(Pid::new(id));
         }
-        Err(self.problem(format!("expected an id of 0 to {}, for the cluster has {} processes; found {id}", self.n() - 1, self.n())))
+        Err(self.problem(format!("expected an id of 0 to {}, because the cluster has {} processes; found {id}", self.n() - 1, self.n())))
     }
 
     /// Whether the file expects of a process what it does: to have a folder for what it must not forget, or to have none.
     pub(crate) fn admits(&self, storage: Option<&Path>) -> Result<(), NetError> {
         match (self.recovery, storage) {
             (Some(Recovery::Disk), None) => {
-                Err(self.problem("recovery = \"disk\": expected a storage folder for what a process must not forget, found none".into()))
+                Err(self.problem("recovery = \"disk\": expected a storage folder for the durable state of the process, found none".into()))
             }
             (Some(Recovery::None), Some(folder)) => {
                 let folder = folder.display();
@@ -275,7 +275,7 @@ fn recovery(text: Option<&Spanned<String>>) -> Result<Recovery, Problem> {
     match text.get_ref().as_str() {
         "none" => Ok(Recovery::None),
         "disk" => Ok(Recovery::Disk),
-        "quorum" => Err(wrong(text, "expected recovery \"none\" or \"disk\", found \"quorum\", which is still to come".into())),
+        "quorum" => Err(wrong(text, "expected recovery \"none\" or \"disk\", found \"quorum\", which is not implemented".into())),
         other => Err(wrong(text, format!("expected recovery \"none\" or \"disk\", found {other:?}"))),
     }
 }
@@ -295,7 +295,7 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
         let parsed =
             parsed.map_err(|_| wrong(address, format!("expected an address such as \"127.0.0.1:7000\", found {:?}", address.get_ref())))?;
         if let Some((other, _)) = by_id.iter().find(|(_, known)| **known == parsed) {
-            return Err(wrong(address, format!("expected an address of its own for {number}, found that of {other}, {parsed}")));
+            return Err(wrong(address, format!("expected a unique address for process {number}, found that of process {other}, {parsed}")));
         }
         if by_id.insert(number, parsed).is_some() {
             return Err(wrong(id, format!("expected each id once, found a second process {number}")));

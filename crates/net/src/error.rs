@@ -93,20 +93,20 @@ impl fmt::Display for NetError {
             NetError::Certificate { path, why } => write!(f, "{}: {why}", path.display()),
             NetError::Storage { process, path, error } => write!(
                 f,
-                "{}: {process} cannot keep here what it must not forget: {error}; it has ended, and comes back when it is started again",
+                "{}: {process} cannot persist its state: {error}; the process has stopped, and recovers from its disk when restarted",
                 path.display()
             ),
-            NetError::Locked { path, process } => write!(f, "{}: {process} runs already and uses this log", path.display()),
+            NetError::Locked { path, process } => write!(f, "{}: {process} is already running and uses this log", path.display()),
             NetError::Refused { path, refusal } => write!(f, "{}: {refusal}", path.display()),
             NetError::Recover(error) => write!(f, "{error}"),
-            NetError::Network(error) => write!(f, "the system does not tell what happens on the network: {error}"),
+            NetError::Network(error) => write!(f, "cannot set up or poll the event queue for sockets: {error}"),
             NetError::Listen { me, address, error } if error.kind() == io::ErrorKind::AddrInUse => {
                 write!(f, "{me} cannot listen at {address}: the port is in use; is {me} running already?")
             }
             NetError::Listen { me, address, error } => write!(f, "{me} cannot listen at {address}: {error}"),
             NetError::Alone { waited, peers } => {
                 let peers: Vec<String> = peers.iter().map(|(q, address)| format!("{q} at {address}")).collect();
-                write!(f, "nobody was heard within {waited:?}: expected at least one of {}", peers.join(", "))
+                write!(f, "no other process was heard within {waited:?}: expected at least one of {}", peers.join(", "))
             }
             NetError::Start(error) => write!(f, "{error}"),
             NetError::Propose(error) => write!(f, "{error}"),

@@ -55,7 +55,7 @@ impl TraceFile {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
         let bytes = std::fs::read(path).map_err(|error| {
             let missing = error.kind() == ErrorKind::NotFound;
-            fail(if missing { io::Error::other("expected what this process recorded before it crashed, found no file") } else { error })
+            fail(if missing { io::Error::other("expected the trace from before the restart, found no file") } else { error })
         })?;
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         let file = OpenOptions::new().append(true).open(path).map_err(fail)?;
@@ -119,8 +119,8 @@ impl Identity {
         if lies && !vouched {
             let (name, transport) = (algorithm_name::<P>(), cluster.transport);
             return Err(cluster.problem(format!(
-                "{name} is for processes that may lie, and over {transport} one can speak as another: expected transport = \"tls\", \
-                 or assume = [{AUTHENTIC_LINKS:?}] where something else vouches for senders"
+                "{name} tolerates Byzantine processes, but over {transport} one can impersonate another: expected transport = \"tls\", \
+                 or assume = [{AUTHENTIC_LINKS:?}] if the network authenticates senders"
             )));
         }
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);

@@ -55,7 +55,7 @@ pub fn reserve_addresses(count: usize) -> io::Result<ReservedAddresses> {
 ///
 /// # Errors
 /// If there are not so many.
-#[deprecated(note = "use `reserve_addresses`, which keeps them from others")]
+#[deprecated(note = "use `reserve_addresses`, which keeps other callers from getting the same addresses")]
 pub fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
     Ok(reserve_addresses(count)?.to_vec())
 }

@@ -110,20 +110,20 @@ impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.peer {
             Some(peer) => write!(f, "{peer} at {} ", self.address)?,
-            None => write!(f, "somebody at {} ", self.address)?,
+            None => write!(f, "a sender at {} ", self.address)?,
         }
         match &self.why {
             Why::Version { found } => write!(f, "speaks another version of the protocol: expected {VERSION}, found {found}"),
-            Why::Cluster { expected, found } => write!(f, "is of another cluster: expected {expected:?}, found {found:?}"),
+            Why::Cluster { expected, found } => write!(f, "belongs to another cluster: expected {expected:?}, found {found:?}"),
             Why::Algorithm { expected, found } => write!(f, "runs another algorithm: expected {expected}, found {found}"),
             Why::Fingerprint { algorithm, expected, found } => {
                 write!(f, "runs another version of {algorithm}: expected fingerprint {expected:016x}, found {found:016x}")
             }
             Why::Size { expected, found } => write!(f, "has a cluster file of another size: expected {expected} processes, found {found}"),
             Why::Parameters { expected, found } => write!(f, "runs with other parameters: expected {expected}, found {found}"),
-            Why::Unknown => f.write_str("runs another algorithm, version, cluster or parameters, and does not say what"),
+            Why::Unknown => f.write_str("differs in algorithm, version, cluster or parameters; it has not reported which"),
             Why::Claims { claims } => write!(f, "claims to be {claims}"),
-            Why::NoFrames => f.write_str("sends no frames: does it use another transport?"),
+            Why::NoFrames => f.write_str("sends no valid frames: does it use another transport?"),
             Why::Stranger => f.write_str("is unknown: expected an address of the cluster file"),
             Why::Certificate { why } => write!(f, "is refused: {why}"),
             Why::RefusesUs { why } => write!(f, "refuses the certificate of this process: {why}"),
@@ -329,7 +329,7 @@ mod tests {
             greeting
         };
         let cases: [(Greeting, &str); 6] = [
-            (other(|g| g.cluster = "prod\u{1b}[2J".into()), "is of another cluster: expected \"demo\", found \"prod\u{fffd}[2J\""),
+            (other(|g| g.cluster = "prod\u{1b}[2J".into()), "belongs to another cluster: expected \"demo\", found \"prod\u{fffd}[2J\""),
             (other(|g| g.algorithm = "ben_or".into()), "runs another algorithm: expected paxos, found ben_or"),
             (
                 other(|g| g.fingerprint = 0x89ab),
@@ -337,7 +337,7 @@ mod tests {
             ),
             (other(|g| g.n = 5), "has a cluster file of another size: expected 3 processes, found 5"),
             (other(|g| g.parameters = "f".repeat(999)), "runs with other parameters: expected (), found ffffff"),
-            (ours(), "runs another algorithm, version, cluster or parameters, and does not say what"),
+            (ours(), "differs in algorithm, version, cluster or parameters; it has not reported which"),
         ];
         for (k, (theirs, expected)) in cases.iter().enumerate() {
             let hello = wire::hello(&header(100 + k as u64, 2), &theirs.bytes());
@@ -378,7 +378,7 @@ mod tests {
         let expected = [
             format!("p1 at 127.0.0.1:7001 speaks another version of the protocol: expected {VERSION}, found {}", VERSION - 1),
             "p1 at 127.0.0.1:7001 claims to be p2".to_string(),
-            "somebody at 127.0.0.1:0 is unknown: expected an address of the cluster file".to_string(),
+            "a sender at 127.0.0.1:0 is unknown: expected an address of the cluster file".to_string(),
         ];
         assert_eq!(lines(&mut refusals), expected);
     }

@@ -94,7 +94,7 @@ impl Scheduler {
     pub fn block_on<T>(node: impl AsyncFnOnce(Scheduler) -> T) -> T {
         match pin!(node(Scheduler(None))).poll(&mut Context::from_waker(Waker::noop())) {
             task::Poll::Ready(result) => result,
-            task::Poll::Pending => panic!("a node with a thread of its own blocks instead of yielding"),
+            task::Poll::Pending => panic!("a node run by `Scheduler::block_on` must await nothing but `serve_on`"),
         }
     }
 

@@ -79,7 +79,7 @@ impl Tls {
         let name = |q| {
             let problem = |_| {
                 let found = &cluster.name;
-                cluster.problem(format!("expected the name of a cluster with TLS to be of letters, digits, `-` and `.`, found {found:?}"))
+                cluster.problem(format!("with TLS, expected a cluster name of letters, digits, `-` and `.`, found {found:?}"))
             };
             ServerName::try_from(certificate_name(cluster, q)).map_err(problem)
         };
@@ -296,7 +296,7 @@ fn why(error: rustls::Error) -> Why {
     match error {
         // By another authority of the same name, the latter.
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            certificate("its certificate is not of this cluster's authority")
+            certificate("its certificate is not signed by this cluster's authority")
         }
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { expected, presented }) => {
             let found: Vec<&str> = presented.iter().map(|name| name.trim_start_matches("DnsName(\"").trim_end_matches("\")")).collect();
@@ -304,10 +304,10 @@ fn why(error: rustls::Error) -> Why {
             Why::Certificate { why: format!("expected a certificate for {}, found one for {found}", expected.to_str()) }
         }
         Error::InvalidCertificate(error) => Why::Certificate { why: error.to_string() },
-        Error::NoCertificatesPresented => certificate("it shows no certificate"),
+        Error::NoCertificatesPresented => certificate("it presents no certificate"),
         Error::InvalidMessage(_) => certificate("it does not speak TLS"),
         Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::DecryptError) => {
-            Why::RefusesUs { why: "it is not of its authority".into() }
+            Why::RefusesUs { why: "it is not signed by the authority that the peer trusts".into() }
         }
         Error::AlertReceived(alert) => Why::RefusesUs { why: format!("{alert:?}") },
         other => Why::Certificate { why: other.to_string() },
@@ -374,7 +374,7 @@ mod tests {
         make_certificates(&cluster).expect("made");
         let tls = Tls::open(&cluster, Pid::new(1)).expect("what was made can be read");
         let again = make_certificates(&cluster).expect_err("they are there").to_string();
-        assert!(again.ends_with("ca.pem: it is there already, and stays as it is"), "{again}");
+        assert!(again.ends_with("ca.pem: the file exists and was not overwritten"), "{again}");
         let [(c0, k0), (c1, k1)] = [0, 1].map(|k| certificate_files(&cluster, Pid::new(k)));
         std::fs::copy(&c1, &c0).and_then(|_| std::fs::copy(k1, k0)).expect("copied");
         let swapped = Tls::open(&cluster, Pid::new(0)).err().expect("of another process").to_string();
@@ -398,7 +398,7 @@ mod tests {
             let cluster = Cluster::local(name, TransportKind::Tls, addresses.clone());
             Tls::open(&cluster, Pid::new(0)).err().expect("refused").to_string()
         };
-        assert!(refused("a b").contains("expected the name of a cluster with TLS to be of letters, digits, `-` and `.`, found \"a b\""));
+        assert!(refused("a b").contains("with TLS, expected a cluster name of letters, digits, `-` and `.`, found \"a b\""));
         assert!(refused("demo").starts_with("certificates/ca.pem: "));
     }
 }

@@ -64,7 +64,7 @@ fn bad_files_are_refused_with_line_and_what_was_expected() {
     refused("id = 0", "id = 2", "c.toml:15: expected an id of 0 to 1 in a cluster of 2, found 2");
     refused("id = 0", "id = -1", "c.toml:15: expected an id of 0 to 1 in a cluster of 2, found -1");
     refused("[::1]:7000", "here", "c.toml:16: expected an address such as \"127.0.0.1:7000\", found \"here\"");
-    refused("[::1]:7000", "127.0.0.1:7001", "c.toml:16: expected an address of its own for 0, found that of 1, 127.0.0.1:7001");
+    refused("[::1]:7000", "127.0.0.1:7001", "c.toml:16: expected a unique address for process 0, found that of process 1, 127.0.0.1:7001");
     refused("\"tcp\"", "\"sctp\"", "c.toml:4: expected transport \"udp\", \"tcp\" or \"tls\", found \"sctp\"");
     refused("\"20ms\"", "\"soon\"", "c.toml:5: expected a round_timeout such as \"50ms\", found \"soon\"");
     refused("\"20ms\"", "\"0ms\"", "c.toml:5: expected a round_timeout such as \"50ms\", found \"0ms\"");
@@ -74,7 +74,7 @@ fn bad_files_are_refused_with_line_and_what_was_expected() {
     refused(
         "loss",
         "recovery = \"quorum\"\nloss",
-        "c.toml:7: expected recovery \"none\" or \"disk\", found \"quorum\", which is still to come",
+        "c.toml:7: expected recovery \"none\" or \"disk\", found \"quorum\", which is not implemented",
     );
     refused(
         "loss",
@@ -104,7 +104,7 @@ fn parameters_and_ids_that_do_not_fit_are_refused() {
     assert_eq!(with("f = 2").parameters::<Crashes>().expect("a number").f, 2);
     assert_eq!(with("").parameters::<()>().ok(), Some(()));
     let error = with("").process(2).expect_err("outside").to_string();
-    assert_eq!(error, "c.toml: expected an id of 0 to 1, for the cluster has 2 processes; found 2");
+    assert_eq!(error, "c.toml: expected an id of 0 to 1, because the cluster has 2 processes; found 2");
 }
 
 /// A process comes back from its disk, or stays away: file and options say the same of it, or it does not run.
@@ -115,7 +115,7 @@ fn a_process_has_a_folder_if_and_only_if_the_file_says_so() {
             "recovery = \"disk\"",
             Recovery::Disk,
             None,
-            "recovery = \"disk\": expected a storage folder for what a process must not forget, found none",
+            "recovery = \"disk\": expected a storage folder for the durable state of the process, found none",
         ),
         ("", Recovery::None, Some("votes"), "expected recovery = \"disk\" for a process with a storage folder, found \"none\" and votes"),
     ] {

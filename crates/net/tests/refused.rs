@@ -113,7 +113,8 @@ fn other_clusters_algorithms_and_parameters_are_named() {
     let one = cluster("one", TransportKind::Tcp, 2).with_parameter("first", "p0").with_parameter("shortcut", "true");
     let mut other = one.clone();
     other.name = "two".into();
-    let names = ["is of another cluster: expected \"one\", found \"two\"", "is of another cluster: expected \"two\", found \"one\""];
+    let names =
+        ["belongs to another cluster: expected \"one\", found \"two\"", "belongs to another cluster: expected \"two\", found \"one\""];
     refuse::<LastVoting<u64>>(&[(&one, 0, 5, 1), (&other, 1, 5, 1)], &[(0, names[0]), (1, names[1])]);
     let other = one.clone().with_parameter("first", "p1");
     let parameters =
@@ -142,7 +143,7 @@ fn a_foreign_certificate_is_refused() {
     let mut theirs = ours.clone();
     theirs.certificates = certificates("theirs");
     make_certificates(&theirs).expect("made");
-    let refused = |k: usize| format!("p{k} at {} is refused: its certificate is not of this cluster's authority", ours.addresses[k]);
+    let refused = |k: usize| format!("p{k} at {} is refused: its certificate is not signed by this cluster's authority", ours.addresses[k]);
     let ran = refuse::<OneThirdRule<u64>>(&[(&ours, 0, 5, 1), (&theirs, 1, 5, 1)], &[(0, &refused(1)), (1, &refused(0))]);
     assert!(ran.iter().all(|(outcome, _)| matches!(outcome, Err(NetError::Alone { .. }))), "{ran:#?}");
     // It trusts everybody, and nobody trusts it.
@@ -156,7 +157,7 @@ fn who_does_not_speak_tls_is_refused() {
     let secured = cluster("secured-only", TransportKind::Tls, 2);
     let mut plain = secured.clone();
     plain.transport = TransportKind::Tcp;
-    let expected = [(0, "is refused: it does not speak TLS"), (1, "sends no frames: does it use another transport?")];
+    let expected = [(0, "is refused: it does not speak TLS"), (1, "sends no valid frames: does it use another transport?")];
     refuse::<OneThirdRule<u64>>(&[(&secured, 0, 5, 1), (&plain, 1, 5, 1)], &expected);
 }
 
@@ -166,7 +167,7 @@ fn processes_that_may_lie_need_links_that_tell_who_speaks() {
     let options = Options { time_limit: Some(Duration::from_millis(1)), ..Options::new(1) };
     let start = |cluster: &Cluster| run::<ByzantineBenOr>(cluster, Pid::new(0), true, &options, &mut |_| ()).map(|outcome| outcome.ending);
     let error = start(&plain).expect_err("anybody could speak as anybody").to_string();
-    assert!(error.contains("byzantine_ben_or is for processes that may lie, and over tcp one can speak as another"), "{error}");
+    assert!(error.contains("byzantine_ben_or tolerates Byzantine processes, but over tcp one can impersonate another"), "{error}");
     assert!(start(&plain.clone().with_parameter("t", "0")).is_ok(), "nobody lies");
     assert!(start(&cluster("liars-secured", TransportKind::Tls, 6).with_parameter("t", "1")).is_ok());
     plain.assume = vec!["authentic_links".into()];

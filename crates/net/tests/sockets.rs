@@ -185,7 +185,7 @@ fn a_process_alone_gives_up() {
         let cluster = cluster("alone", transport, 3);
         let options = Options { wait: Duration::from_millis(300), trace: None, ..options::<OneThirdRule<u64>>("alone", 0) };
         let error = run::<OneThirdRule<u64>>(&cluster, Pid::new(0), 1, &options, &mut |_| ()).expect_err("nobody is there");
-        let expected = format!("nobody was heard within 300ms: expected at least one of p1 at {}", cluster.addresses[1]);
+        let expected = format!("no other process was heard within 300ms: expected at least one of p1 at {}", cluster.addresses[1]);
         assert!(error.to_string().starts_with(&expected), "{error}");
     }
 }

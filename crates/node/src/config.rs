@@ -185,10 +185,10 @@ pub enum RecoverError {
 impl fmt::Display for RecoverError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            RecoverError::Known { instance } => write!(f, "expected an instance that does not run, found {instance}, which does"),
+            RecoverError::Known { instance } => write!(f, "cannot recover instance {instance}: it is already live or finished"),
             RecoverError::Malformed { instance, why } => write!(f, "instance {instance}: expected a record of this algorithm: {why}"),
             RecoverError::Round { instance, found } => write!(f, "instance {instance}: expected a round below {MAX_ROUND}, found {found}"),
-            RecoverError::Panic { instance, what } => write!(f, "instance {instance}: the algorithm panicked as it came back: {what}"),
+            RecoverError::Panic { instance, what } => write!(f, "instance {instance}: the algorithm panicked during recovery: {what}"),
         }
     }
 }
@@ -198,9 +198,9 @@ impl std::error::Error for RecoverError {}
 impl fmt::Display for ProposeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ProposeError::Known { instance } => write!(f, "expected a new instance, found {instance}, which is known already"),
-            ProposeError::TooMany { limit } => write!(f, "expected fewer than {limit} running instances, found as many"),
-            ProposeError::Panic { what } => write!(f, "the algorithm panicked at its start: {what}"),
+            ProposeError::Known { instance } => write!(f, "expected a new instance, found {instance}, which is already live or finished"),
+            ProposeError::TooMany { limit } => write!(f, "the limit of {limit} live instances is reached (`max_instances`)"),
+            ProposeError::Panic { what } => write!(f, "the algorithm panicked when the instance started: {what}"),
         }
     }
 }

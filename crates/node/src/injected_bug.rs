@@ -11,65 +11,65 @@ heardof_core::bugs! {
     PhasesMixed "phases-mixed",
     /// A mailbox is not emptied after its round.
     MailboxStays "mailbox-stays",
-    /// The next instance in a place finds messages of the last.
+    /// An instance in a reused place sees messages of the previous one.
     PlaceStays "place-stays",
     /// A message that comes twice counts twice.
     DuplicateCounts "duplicate-counts",
-    /// Who catches up skips `update`.
+    /// A process that catches up skips `update`.
     UpdateSkipped "update-skipped",
-    /// The coordinator of the first phase stays it.
+    /// The coordinator never changes after the first phase.
     CoordinatorStays "coordinator-stays",
-    /// `Block` is taken for `Deadline`.
+    /// `Block` is treated as `Deadline`.
     BlockIgnored "block-ignored",
-    /// The deadline ends a round that says `Block`.
+    /// The deadline ends a round although `ready` returns `Block`.
     BlockExpires "block-expires",
     /// The deadline ends no round.
     DeadlineIgnored "deadline-ignored",
     /// A timer that is late by more than a seventh of a time-out is lost.
     TimerLate "timer-late",
-    /// A timer set for an earlier round is taken for that of this one.
+    /// A timer set for an earlier round is mistaken for that of this one.
     TimerReused "timer-reused",
-    /// Of several timers that are due one is served.
+    /// Only one of several due timers fires.
     OneTimer "one-timer",
     /// A time-out never grows.
     TimeoutFixed "timeout-fixed",
     /// A timer has 43 bits: two and a half hours.
     TimerShort "timer-short",
-    /// When a clock has jumped back, time stands still until it is there again.
+    /// When a clock has jumped back, time stands still until the clock catches up.
     TimeStands "time-stands",
-    /// A blocked process does not ask for what it misses.
+    /// A blocked process does not request missing messages.
     NeverAsks "never-asks",
-    /// Who is asked for a message sends that of another round.
+    /// A request for a message is answered with that of another round.
     WrongAnswer "wrong-answer",
-    /// Who has decided answers nobody.
+    /// A finished instance does not answer stragglers.
     SilentInTheEnd "silent-in-the-end",
-    /// What two instances say is taken for the same if it is as long.
+    /// Messages of two instances are merged if their lengths are equal.
     SectionsMerged "sections-merged",
-    /// Two instances whose numbers meet in the index are taken for one.
+    /// Two instances whose numbers collide in the index are treated as one.
     NumbersMeet "numbers-meet",
-    /// The checksum of a frame is not looked at.
+    /// The checksum of a frame is not verified.
     FrameUnchecked "frame-unchecked",
-    /// A process speaks before its state is durable.
+    /// A process sends before its state is durable.
     SentBeforeSync "sent-before-sync",
     /// A process waits for its disk no longer than for messages.
     SyncExpires "sync-expires",
-    /// Who comes back is one round ahead of its record.
+    /// A restarted process is one round ahead of its record.
     RoundAhead "round-ahead",
-    /// Who comes back tosses the coin of its round again.
+    /// A restarted process tosses the coin of its round again.
     CoinForgotten "coin-forgotten",
-    /// Who comes back does not know what it sent in earlier rounds.
+    /// A restarted process forgets what it sent in earlier rounds.
     DebtsForgotten "debts-forgotten",
-    /// Who comes back does not know which instances are over.
+    /// A restarted process forgets which instances have retired.
     EndForgotten "end-forgotten",
     /// Recovery does not read the last batch.
     LastBatchUnread "last-batch-unread",
     /// The next batch is written behind a torn one.
     TornBatchStays "torn-batch-stays",
-    /// The checksum of a batch is not looked at.
+    /// The checksum of a batch is not verified.
     BatchUnchecked "batch-unchecked",
     /// Recovery ends at the first damage, whatever follows.
     DamageIsTheEnd "damage-is-the-end",
-    /// A last batch with one changed bit is taken for a torn one.
+    /// A last batch with one flipped bit is mistaken for a torn one.
     FlipIsTorn "flip-is-torn",
 }
 

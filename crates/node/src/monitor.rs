@@ -46,11 +46,11 @@ impl fmt::Display for Seen {
         match self.lately {
             0 => write!(
                 f,
-                "`{}` held in the last round that it speaks of ({} of {} did not satisfy it)",
+                "`{}` held in the last round that it applies to ({} of {} did not satisfy it)",
                 self.predicate, self.broken, self.rounds
             ),
-            1 => write!(f, "the last round that `{}` speaks of did not satisfy it", self.predicate),
-            lately => write!(f, "the last {lately} rounds that `{}` speaks of did not satisfy it", self.predicate),
+            1 => write!(f, "the last round that `{}` applies to did not satisfy it", self.predicate),
+            lately => write!(f, "the last {lately} rounds that `{}` applies to did not satisfy it", self.predicate),
         }
     }
 }

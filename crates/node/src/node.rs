@@ -300,7 +300,7 @@ impl<P: Process> Node<P> {
     /// # Panics
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
     pub fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        assert!(self.shared.outputs.is_empty(), "persist before send: every output is taken before a frame is");
+        assert!(self.shared.outputs.is_empty(), "persist before send: drain `poll_output` before calling `poll_transmit`");
         let Some(to) = self.shared.send_queues.next_frame(frame) else {
             if self.shared.send_queues.lingers() && self.linger_until == u64::MAX {
                 self.linger_until = self.now + self.shared.config.linger;

@@ -96,7 +96,7 @@ impl fmt::Display for Alarm {
             Alarm::MessageTooLarge { round, bytes, limit } => {
                 write!(f, "round {round}: expected a message of at most {limit} bytes, found {bytes}; the instance stopped")
             }
-            Alarm::LeftBelowReady { round } => write!(f, "round {round} was left while `ready` said `Block`"),
+            Alarm::LeftBelowReady { round } => write!(f, "round {round} was left although `ready` returned `Block`: a bug in the node"),
         }
     }
 }

@@ -169,7 +169,7 @@ impl fmt::Display for Refusal {
             Refusal::Foreign { what } => write!(f, "a log of another {what}"),
             Refusal::Damaged { at, why } => write!(f, "damaged at byte {at}: {why}"),
         }?;
-        f.write_str("; this process does not vote until somebody has looked at it")
+        f.write_str("; this process refuses to vote with this log")
     }
 }
 
@@ -193,7 +193,7 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
                 let length = AROUND + entries.len();
                 let unread = injected(Bug::LastBatchUnread) && length == rest.len();
                 apply(if unread { &[] } else { entries }, &mut found.entries)
-                    .ok_or(Refusal::Damaged { at: found.whole, why: "an entry makes no sense" })?;
+                    .ok_or(Refusal::Damaged { at: found.whole, why: "an entry is malformed" })?;
                 found.whole += length;
                 found.log.next += 1;
             }
@@ -201,12 +201,12 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
             None if !injected(Bug::DamageIsTheEnd)
                 && (1..rest.len()).any(|k| rest[k..].starts_with(&BATCH) && batch(&rest[k..]).is_some()) =>
             {
-                return Err(Refusal::Damaged { at: found.whole, why: "a whole batch follows" });
+                return Err(Refusal::Damaged { at: found.whole, why: "an invalid batch is followed by a valid one" });
             }
             None if !injected(Bug::FlipIsTorn) && is_one_flip(rest) => {
                 return Err(Refusal::Damaged {
                     at: found.whole,
-                    why: "one bit of the last batch has changed, which may have been durable",
+                    why: "the last batch has a flipped bit, and cannot be dropped because it may have been durable",
                 });
             }
             None if injected(Bug::TornBatchStays) => found.whole = bytes.len(),
@@ -219,12 +219,12 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
 /// Whether it is the log of its owner.
 fn owned(owner: &Owner, bytes: &[u8]) -> Result<(), Refusal> {
     let (expected, _) = create(owner);
-    let header = bytes.get(..HEADER).ok_or(Refusal::Damaged { at: 0, why: "the header" })?;
+    let header = bytes.get(..HEADER).ok_or(Refusal::Damaged { at: 0, why: "the header is invalid" })?;
     if header[..5] != expected[..5] {
         return Err(Refusal::NoLog);
     }
     if crc32(&header[..HEADER - 4]).to_le_bytes() != header[HEADER - 4..] {
-        return Err(Refusal::Damaged { at: 0, why: "the header" });
+        return Err(Refusal::Damaged { at: 0, why: "the header is invalid" });
     }
     for (what, part) in [("cluster", 5..13), ("algorithm", 13..21), ("process", 21..23)] {
         if header[part.clone()] != expected[part] {

@@ -177,7 +177,7 @@ fn the_application_says_who_joins() {
     let error = t.nodes[2].handle_propose(t.now, 500, leader(), (0, 0), &mut t.apps[2]).expect_err("too many");
     assert_eq!(error, ProposeError::TooMany { limit: 3 });
     let error = t.nodes[2].handle_propose(t.now, 6, leader(), (0, 0), &mut t.apps[2]);
-    assert_eq!(error.expect_err("finished").to_string(), "expected a new instance, found 6, which is known already");
+    assert_eq!(error.expect_err("finished").to_string(), "expected a new instance, found 6, which is already live or finished");
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn it_tells_why_there_is_no_decision() {
         monitor.round(round, set(&[1]), false);
     }
     let said: Vec<String> = monitor.seen().map(ToString::to_string).collect();
-    assert!(said[1].starts_with("the last 2 rounds that `coordinator_is_heard` speaks of"), "{said:?}");
+    assert!(said[1].starts_with("the last 2 rounds that `coordinator_is_heard` applies to"), "{said:?}");
     let mut monitor = Monitor::<OneThirdRule<u64>>::new(Pid::new(0), 4, ());
     monitor.round(0, set(&[0, 1]), false);
     monitor.round(1, set(&[0, 1, 3]), false);

@@ -160,7 +160,7 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
             failures.push(Failure { what: What::Replay, says: format!("instance {instance}: {mismatch}") });
         }
         if let Some(Bound::Missed(p)) = bound {
-            let says = format!("instance {instance}: {p} has not decided after as many good phases as the proof asks for");
+            let says = format!("instance {instance}: {p} has not decided after as many good phases as the proof requires");
             failures.push(Failure { what: What::Undecided, says });
         }
         for (name, round) in broken.iter().filter(|_| outside.is_empty()) {
@@ -169,7 +169,7 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
         }
     }
     for (instance, name) in outcome.told.iter().filter(|(instance, _)| outcome.findings[*instance as usize].outside.is_empty()) {
-        let says = format!("instance {instance}: `{name}` does not hold of what applications are told");
+        let says = format!("instance {instance}: `{name}` does not hold for the outputs reported to applications");
         failures.push(Failure { what: What::Property, says });
     }
     for (p, instance, alarm) in &outcome.alarms {
@@ -185,9 +185,9 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
         excused = match (&outcome.excuse, open.first()) {
             (Some(why), _) => Some(why.clone()),
             (None, None) => Some("a round waits for more processes than survive".into()),
-            (None, Some(_)) if !outside.is_empty() => Some(format!("outside of {}", outside.join(", "))),
+            (None, Some(_)) if !outside.is_empty() => Some(format!("the run violates assumptions: {}", outside.join(", "))),
             (None, Some((p, instance))) => {
-                let says = format!("instance {instance}: {p} has not decided after everything was healed ({} such)", open.len());
+                let says = format!("instance {instance}: {p} has not decided after all faults ended (missing decisions: {})", open.len());
                 failures.push(Failure { what: What::Undecided, says });
                 None
             }

@@ -26,15 +26,15 @@ pub fn terminates<P: Specified>() -> bool {
 /// Why they need not.
 pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Result<(), String> {
     if endless::<P>() {
-        return Err("there is nothing to decide: it goes on for ever".into());
+        return Err("the algorithm has no output to decide".into());
     }
     if !terminates::<P>() {
-        return Err("nothing says that it terminates".into());
+        return Err("the algorithm has no termination property".into());
     }
     let n = alive.len();
     let survivors: Set<Pid> = Pid::all(n).filter(|p| alive[p.index()]).collect();
     if survivors.is_empty() {
-        return Err("nobody survives".into());
+        return Err("no process survives".into());
     }
     let names = P::Rounds::names();
     let specs = P::specs();
@@ -46,7 +46,7 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Resu
             Err(why) => reason = why,
         }
     }
-    Err(format!("{} of {n} survive, which does not satisfy `{reason}`", survivors.len()))
+    Err(format!("{} of {n} processes survive, which does not satisfy `{reason}`", survivors.len()))
 }
 
 /// Whether a phase in which everybody hears the survivors is good; if not, the predicate that says so.

@@ -238,15 +238,15 @@ impl<'a> Machine<'a> {
 
     /// It comes back, with what its disk has kept. `keeps`: whether anything is still recorded.
     pub fn come_back(&mut self, plan: &Plan, k: usize, keeps: bool, fired: &mut Fired) -> Back {
-        let disk = self.disk.as_mut().expect("who comes back has a disk");
+        let disk = self.disk.as_mut().expect("a process that restarts has a disk");
         let (entries, forgot) = match disk.restart(fired) {
             Found::Entries { entries, forgot } => (entries, forgot),
             Found::Refused { rightly: true, .. } => {
                 self.life = Life::Gone;
                 return Back::Refuses;
             }
-            Found::Refused { why, rightly: false } => return Back::Wrong(format!("nothing was wrong with the log: {why}")),
-            Found::Wrong => return Back::Wrong("it does not believe what was written, and nothing else".into()),
+            Found::Refused { why, rightly: false } => return Back::Wrong(format!("recovery refused an undamaged log: {why}")),
+            Found::Wrong => return Back::Wrong("the recovered log differs from what was written".into()),
         };
         self.life = Life::Up;
         self.member.forget(config(plan, k, self.crashes));

@@ -318,7 +318,7 @@ impl<P: Specified> Run<'_, P> {
                 let (field, found) = told;
                 let own = |state: &P| state.to_datum().field(field).is_some_and(|value| value.to_string() == *found);
                 if !self.system.states().iter().any(own) {
-                    let expected = "an output of a process that came to it by its rounds".into();
+                    let expected = "an output that some process computed in its own rounds".into();
                     let (round, found) = (recording.rounds.len(), found.clone());
                     self.findings.mismatch = Some(Mismatch { process: p, round, what: What::Forwarded(field.clone()), expected, found });
                     return;
@@ -415,10 +415,10 @@ impl<P: Process> Step<'_, P> {
             }
             let ends = recordings[q.index()].rounds.len();
             if ends < round {
-                return Err(self.mismatch(p, What::Message(*q), format!("nothing, for {q} has not left round {ends}"), *found));
+                return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} has not left round {ends}"), *found));
             }
             if self.system[*q].halted() {
-                return Err(self.mismatch(p, What::Message(*q), format!("nothing, for {q} has halted"), *found));
+                return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} has halted"), *found));
             }
             let context = context::<P>(recordings, self.parameters, round, *q);
             let outbox = R::send(&self.system[*q], &context);
@@ -438,9 +438,11 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             let Some(record) = recording.rounds.get(self.round) else { continue };
             mailbox.clear();
             for (q, found) in &record.heard {
-                let Some(Sent { outbox, digest, .. }) = &sent[q.index()] else { unreachable!("whoever was heard was asked") };
+                let Some(Sent { outbox, digest, .. }) = &sent[q.index()] else {
+                    unreachable!("`sent` covers every process that was heard")
+                };
                 let Some(message) = outbox.message_to(p) else {
-                    return Err(self.mismatch(p, What::Message(*q), format!("nothing, for {q} sends {p} nothing"), *found));
+                    return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} sends {p} nothing"), *found));
                 };
                 let expected = digest.unwrap_or_else(|| self.digest(message));
                 if expected != *found {
@@ -450,7 +452,7 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             }
             let context = context::<P>(self.recordings, self.parameters, self.round, p);
             if R::may_block() && R::ready(&self.system[p], mailbox, &context) == Progress::Block {
-                return Err(self.mismatch(p, What::State, "none yet, for `ready` says `Block`".into(), record.state));
+                return Err(self.mismatch(p, What::State, "none yet, because `ready` returns `Block`".into(), record.state));
             }
             R::update(&mut self.system.parts_mut().0[p.index()], mailbox, &context);
             self.bytes.clear();
@@ -461,7 +463,7 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             }
             let tossed = || context.drew_coin() || self.tossed.contains(&p) || sent[p.index()].as_ref().is_some_and(|sent| sent.tossed);
             if record.coin.is_none() && tossed() {
-                let (expected, found) = ("a coin, for it is looked at".into(), "none".into());
+                let (expected, found) = ("a coin, because the round reads it".into(), "none".into());
                 return Err(Mismatch { process: p, round: self.round, what: What::Coin, expected, found });
             }
             executed += 1;

@@ -100,10 +100,10 @@ impl Swarm {
 
 impl fmt::Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let who = if self.hostile { "everybody proposes" } else { "one proposes" };
+        let who = if self.hostile { "all processes propose" } else { "one process proposes" };
         let durable = if self.durable { "with disks" } else { "without disks" };
         let instances = if self.remembers < self.slots {
-            format!("{} instances, soon forgotten", self.slots)
+            format!("{} instances (finished ones are soon forgotten)", self.slots)
         } else {
             format!("{} instances", self.slots)
         };

@@ -282,7 +282,7 @@ impl<'a> World<'a> {
             self.agenda.put(self.now, p, Event::Propose(0, self.plan.slots));
         }
         self.healed = true;
-        let forgotten = (self.plan.remembers < self.plan.slots).then(|| "those who have decided forget it".into());
+        let forgotten = (self.plan.remembers < self.plan.slots).then(|| "the processes forget finished instances in this run".into());
         self.outcome.excuse = obliged(&self.alive()).err().or(forgotten);
         let patience = if self.outcome.excuse.is_none() { PATIENCE } else { SHORT };
         if self.outcome.excuse.is_some() {
@@ -513,7 +513,7 @@ impl<'a> World<'a> {
 
     fn judge(mut self, judge: Judge<'_>) -> Outcome {
         if let Some(p) = self.outcome.forgot {
-            self.outcome.excuse = Some(format!("the disk of {p} forgot what it had promised to keep"));
+            self.outcome.excuse = Some(format!("the disk of {p} lost data that it had reported as durable"));
         }
         self.outcome.alive = self.alive();
         for instance in 0..self.plan.slots as usize {

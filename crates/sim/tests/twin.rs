@@ -70,7 +70,7 @@ fn both_of_the_text(seed: u64, instance: usize, told: &str, changes: &[Change]) 
     let quick = Oracle::<P>::default().judge(&task.inputs[instance], &task.parameters, &recordings, &alive);
     match &quick.mismatch {
         // The slow one does not ask whether a round could be left.
-        Some(mismatch) if mismatch.expected.ends_with("for `ready` says `Block`") => {}
+        Some(mismatch) if mismatch.expected.ends_with("because `ready` returns `Block`") => {}
         Some(mismatch) => {
             let found = slow.mismatches.iter().any(|m| (m.process, m.round, &m.what) == (mismatch.process, mismatch.round, &mismatch.what));
             prop_assert!(found, "only one says {}; the other {:?}", mismatch, slow.mismatches);

@@ -124,7 +124,7 @@ fn a_sync_that_fails_is_the_end() {
     Fails::on(&mut disk, Told { fails: Some(0), ..Told::default() });
     disk.put(1, &state(4), Some(4));
     let error = disk.commit(now()).expect_err("nobody goes on").to_string();
-    let expected = "p3.log: p3 cannot keep here what it must not forget: as asked; it has ended, and comes back when it is started again";
+    let expected = "p3.log: p3 cannot persist its state: as asked; the process has stopped, and recovers from its disk when restarted";
     assert!(error.ends_with(expected), "{error}");
     std::fs::remove_dir_all(&folder).expect("removed");
 }
@@ -139,7 +139,7 @@ fn what_is_durable_comes_back() {
         assert_eq!(disk.commit(now()).expect("durable"), [(8, round)]);
     }
     let error = refused(&folder);
-    assert!(error.ends_with("p3.log: p3 runs already and uses this log"), "{error}");
+    assert!(error.ends_with("p3.log: p3 is already running and uses this log"), "{error}");
     let long = disk.length;
     drop(disk);
     let (disk, entries) = open(&folder);
@@ -195,7 +195,7 @@ fn a_folder_that_is_none_is_named() {
     let folder = folder("file");
     std::fs::write(&folder, "in the way").expect("written");
     let error = refused(&folder);
-    let start = format!("{}: p3 cannot keep here what it must not forget: ", folder.display());
+    let start = format!("{}: p3 cannot persist its state: ", folder.display());
     assert!(error.starts_with(&start), "{error}");
     std::fs::remove_file(&folder).expect("removed");
 }

@@ -64,7 +64,7 @@ fn a_process_whose_disk_fails_ends_and_comes_back_from_what_is_there() {
         // The first sync is that of round 0.
         let (outcome, _) = on_a_disk_that_fails(cluster, options, Told { fails: Some(3), ..Told::default() });
         let error = outcome.expect_err("nobody knows what is on the disk").to_string();
-        assert!(error.contains("p0.log: p0 cannot keep here what it must not forget: as asked"), "{error}");
+        assert!(error.contains("p0.log: p0 cannot persist its state: as asked"), "{error}");
         run::<Algorithm>(cluster, Pid::new(0), 4, options, &mut |_| ()).expect("the disk is well again")
     });
     // Where that is depends on how many rounds p0 was late, and so left at once.

@@ -120,7 +120,7 @@ fn a_batch_in_the_wrong_place_is_a_refusal() {
     // It is there, but holes are before what follows.
     let mut hole = bytes.clone();
     hole[ends[1]..ends[2]].fill(0);
-    assert_eq!(recover(&owner(), &hole), Err(Refusal::Damaged { at: ends[1], why: "a whole batch follows" }));
+    assert_eq!(recover(&owner(), &hole), Err(Refusal::Damaged { at: ends[1], why: "an invalid batch is followed by a valid one" }));
 }
 
 #[test]

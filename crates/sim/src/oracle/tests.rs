@@ -73,7 +73,7 @@ fn a_round_that_is_left_too_early_is_noticed() {
         found.mismatch.map(|m| (m.process.index(), m.round, m.expected))
     };
     assert_eq!(judged(&[[&[0, 1], &[0, 1, 2], &[1, 2]]]), None);
-    assert_eq!(judged(&[[&[0, 1], &[1], &[1, 2]]]), Some((1, 0, "none yet, for `ready` says `Block`".into())));
+    assert_eq!(judged(&[[&[0, 1], &[1], &[1, 2]]]), Some((1, 0, "none yet, because `ready` returns `Block`".into())));
 }
 
 /// One-Third Rule decides after two rounds in which all hear the same, more than two thirds.
