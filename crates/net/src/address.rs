@@ -28,7 +28,7 @@ enum Host {
 }
 
 impl Address {
-    /// The IP address and the port, if it has nothing else.
+    /// The socket address, if there is neither a host name nor a service name.
     pub fn plain(&self) -> Option<SocketAddr> {
         if let (Host::Ip(address), None) = (&self.host, &self.service) { Some(*address) } else { None }
     }
@@ -134,8 +134,8 @@ impl Endpoint {
         }
     }
 
-    /// Where the next connection goes, if that is known. Each call starts a look-up of a host name and uses the result of the last one, so a
-    /// node never waits for a name server.
+    /// Where the next connection goes, if that is known. Each call starts a look-up of a host name and uses the result of the last one, so
+    /// a node never waits for a name server.
     pub(crate) fn next(&self) -> Option<(SocketAddr, Option<Tag>)> {
         self.next_by(Address::resolve)
     }

@@ -1,4 +1,4 @@
-//! One question to a process that lets clients in, for people who wait.
+//! One blocking request to the client port of a process, for interactive tools.
 
 use crate::{Address, NetError, tls};
 use rustls::pki_types::ServerName;
@@ -9,12 +9,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What it takes to be listened to where connections are secured.
+/// The credentials for a TLS connection.
 #[derive(Clone, Debug)]
 pub struct Access(Arc<ClientConfig>);
 
 impl Access {
-    /// With a certificate in this folder, whichever, and that of its authority.
+    /// Loads any one certificate and key from this folder, and the certificate of the authority.
     ///
     /// # Errors
     /// If there is none.
@@ -23,10 +23,11 @@ impl Access {
     }
 }
 
-/// Says something and reads what comes, until that is whole. With `access`, both sides show a certificate: that of who answers is for its IP address.
+/// Sends `question` and reads until `is_whole` accepts the answer. With `access`, both sides present a certificate, and the server's has to
+/// be for its IP address.
 ///
 /// # Errors
-/// If nobody is there, or nothing comes for so long.
+/// If the connection fails, or nothing arrives for `patience`.
 pub fn ask(
     address: SocketAddr,
     access: Option<&Access>,
@@ -37,7 +38,7 @@ pub fn ask(
     ask_at(&address.into(), access, question, patience, is_whole)
 }
 
-/// The same at any address. The certificate has to be for its host.
+/// Like [`ask`], for any [`Address`]. The server's certificate has to be for its host.
 ///
 /// # Errors
 /// As for [`ask`]; also if the host is unknown.

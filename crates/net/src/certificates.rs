@@ -12,8 +12,8 @@ use std::path::Path;
 
 /// Makes an authority, and with it a certificate and a key for every process of the cluster, in the folder that its file names.
 ///
-/// The key of the authority is thrown away: nobody can make a further certificate, and a cluster that changes gets new ones. They do not
-/// expire. What is there already stays, and is an error.
+/// The authority's key is discarded, so no further certificate can be issued, and a cluster that changes needs a new set. The certificates
+/// do not expire. An existing file is an error and is not overwritten.
 pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
     let folder = &cluster.certificates;
     fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.clone(), error })?;
@@ -30,11 +30,12 @@ pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
     Ok(())
 }
 
-/// Makes a certificate and a key for each of these: for all its names, the first of which its files are called by. For clusters that change: the
-/// authority is made if there is none, and its key stays beside its certificate, to be guarded and not to be copied to any process.
+/// Issues a certificate and a key for each holder. A holder is a list of names, and the first one names its files. For clusters that
+/// change: the authority is created if it is missing, and its key is stored beside its certificate. Protect that key, and do not copy it to
+/// any process.
 ///
 /// # Errors
-/// If something cannot be read or written, or is there already.
+/// If a file cannot be read or written, or already exists.
 pub fn issue_certificates(folder: &Path, holders: &[Vec<String>]) -> Result<(), NetError> {
     fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.into(), error })?;
     let (own, path) = (folder.join(AUTHORITY), folder.join(AUTHORITY_KEY));

@@ -1,11 +1,12 @@
-//! Connections of clients: bytes in, bytes out, in the same loop as the network of the processes.
+//! Client connections as byte streams, served by the same event loop as the peers.
 //!
 //! ```text
 //!   client ──► bytes ──► the service uses what it understands; the rest is kept until more has come
 //!   client ◄── bytes ◄── what it answers, one write a turn
 //! ```
 //!
-//! A client that does not read what it is sent is not read either, and is hung up on when too much waits: it harms nobody else.
+//! If a client does not read its replies, the node stops reading its requests, and disconnects it when too much is queued. Other clients
+//! are not affected.
 
 use crate::address::{Endpoint, Tag};
 use crate::error::would_block;
@@ -24,17 +25,18 @@ use std::time::Duration;
 /// A connection; no number is used twice.
 pub type ClientId = u64;
 
-/// How many clients there may be at once, if the system allows so many open files. Who comes later waits until one has gone.
+/// The maximum number of clients, if the limit on open files allows it. Further clients wait until one disconnects.
 pub const MAX_CLIENTS: usize = 16_384;
-/// So many open files are not for clients: disks and other processes need them.
+/// The file descriptors reserved for disks and peers.
 const NOT_FOR_CLIENTS: usize = 64;
-/// A client with so many bytes to read is not listened to.
+/// The node stops reading from a client with more than this many bytes of queued replies.
 pub const ENOUGH_TO_READ: usize = 1 << 20;
-/// A client with so many bytes to read is hung up on: two of the longest answers are fewer.
+/// A client with more than this many bytes of queued replies is disconnected. Two replies of the maximum length fit.
 pub const TOO_MUCH_TO_READ: usize = 160 << 20;
-/// Of a client of whom so many bytes are not used, no more are read until some are: what the service cannot understand without more has to be shorter.
+/// The node stops reading from a client while more than this many of its bytes are unconsumed. Any unit that the service parses as a whole
+/// has to be shorter.
 pub const MOST_UNUSED: usize = 1 << 20;
-/// With so many bytes to be read by all of them, clients with more than a few are hung up on.
+/// When the queued replies of all clients exceed this many bytes, clients with more than 64 KiB are disconnected.
 pub const TOO_MUCH_FOR_ALL: usize = 1 << 30;
 const FEW: usize = 64 * 1024;
 /// A connection with another process ends when nothing arrives there for so long.
@@ -61,11 +63,11 @@ impl Waker {
 /// What comes from a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FromClient<'a> {
-    /// It has shown a certificate of the cluster's authority: clients have none. Told before any bytes.
+    /// It has presented a certificate of the cluster's authority, which ordinary clients lack. Reported before any bytes.
     Vouched,
-    /// Bytes, from the first one that was not used.
+    /// Received bytes, starting at the first unconsumed one.
     Bytes(&'a [u8]),
-    /// It has gone, or was hung up on.
+    /// Either side has closed the connection.
     Gone,
 }
 
@@ -74,7 +76,7 @@ struct Client {
     stream: Stream,
     /// This process has called that one at a shared port, and has not written the tag yet.
     untagged: Option<(Pid, Tag)>,
-    /// Whether somebody vouches for it was told, if so.
+    /// Its certificate, if it has one, has been reported to the service.
     introduced: bool,
     /// What was not used.
     kept: Queue,
@@ -102,7 +104,7 @@ pub struct Clients {
     registry: Registry,
     tls: Option<Tls>,
     listener: Option<Listener>,
-    /// Somebody may wait to be let in.
+    /// A connection may be waiting to be accepted.
     knocks: bool,
     places: Vec<Option<Client>>,
     free: Vec<usize>,
@@ -114,7 +116,7 @@ pub struct Clients {
     waiting: Vec<usize>,
     /// Places with something to read, perhaps.
     unread: Vec<usize>,
-    /// Who was hung up on, and is not told of yet.
+    /// Closed connections not yet reported to the service.
     gone: Vec<ClientId>,
 }
 
@@ -150,7 +152,7 @@ impl Clients {
         self.next << 20 | (self.places.len() - 1) as u64
     }
 
-    /// Wakes the node that these are clients of. There is one for each node.
+    /// A waker for the node that serves these clients. A node can have only one.
     ///
     /// # Errors
     /// If the system has no more open files.
@@ -168,15 +170,16 @@ impl Clients {
         !self.unread.is_empty() || !self.gone.is_empty()
     }
 
-    /// Becomes a client of another process, which has to show its certificate if connections are secured. What comes of it shows later.
+    /// Connects to another process as a client, without blocking. With TLS, that process has to present its certificate. A failure to
+    /// connect is reported later.
     ///
     /// # Errors
-    /// If the system cannot even try.
+    /// If the operating system cannot start the connection attempt.
     pub fn call(&mut self, process: Pid, address: SocketAddr) -> io::Result<ClientId> {
         self.call_at(process, &address.into())
     }
 
-    /// The same wherever the process is now.
+    /// Like [`call`](Clients::call), at the current address of `endpoint`.
     ///
     /// # Errors
     /// As for [`call`](Clients::call); also if its address is not known yet.
@@ -187,7 +190,7 @@ impl Clients {
         self.admit(stream, Some(process), tag)
     }
 
-    /// Sends bytes, with everything else of this turn. To somebody who has gone nothing is sent.
+    /// Queues bytes for this turn's write. Does nothing if the client has disconnected.
     pub fn send(&mut self, client: ClientId, bytes: &[u8]) {
         self.write(client, |out| out.extend_from_slice(bytes));
     }
@@ -209,7 +212,7 @@ impl Clients {
         }
     }
 
-    /// What a client has said and the service has not used is worth another look.
+    /// Offers the client's unconsumed bytes to the service again.
     pub fn listen(&mut self, client: ClientId) {
         let at = place(client);
         if let Some(Some(found)) = self.places.get_mut(at)
@@ -300,7 +303,7 @@ impl Clients {
                     let Some(Some(client)) = self.places.get_mut(place) else { continue };
                     if event.is_writable() {
                         client.blocked = false;
-                        // Somebody who was hung up on in this turn may still be told why.
+                        // A client that is being disconnected in this turn may still receive the reason.
                         if !client.out.rest().is_empty() {
                             self.put(place);
                         }
@@ -479,7 +482,7 @@ impl Clients {
     }
 }
 
-/// Where a client is, below [`MAX_CLIENTS`] and a few that this process has called: free for another when it has gone.
+/// The index of a client: below [`MAX_CLIENTS`] plus a few for outgoing connections. It is reused after the client disconnects.
 pub fn place(client: ClientId) -> usize {
     (client & ((1 << 20) - 1)) as usize
 }

@@ -8,7 +8,7 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
-/// Milliseconds since 1970, as people count them. It may jump: for what people say of time alone, such as when a key expires.
+/// Wall-clock milliseconds since 1970. The value may jump, so use it only for times that users specify, such as the expiry of a key.
 #[expect(clippy::disallowed_types, reason = "see above")]
 pub fn unix_time() -> u64 {
     use std::time::SystemTime;

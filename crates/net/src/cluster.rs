@@ -39,15 +39,15 @@ pub const MAX_ROUND_TIMEOUT: Duration = Duration::from_secs(3600);
 /// The folder with the certificates where the file names none.
 pub const CERTIFICATES: &str = "certificates";
 
-/// What an operator assumes who runs an algorithm for Byzantine processes over links that do not tell who sends: that something else does.
+/// The assumption that the network authenticates senders. An algorithm for Byzantine processes needs it to run without TLS.
 pub const AUTHENTIC_LINKS: &str = "authentic_links";
 
 /// What becomes of a process that has crashed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recovery {
-    /// It stays away. Started again, it would contradict what it does not know that it has said.
+    /// It must not restart, because it could contradict messages that it has forgotten.
     None,
-    /// It comes back from its disk.
+    /// It recovers from its disk.
     Disk,
 }
 
@@ -75,17 +75,17 @@ pub struct Cluster {
     pub round_timeout: Duration,
     /// Where the certificates for [`TransportKind::Tls`] are: `ca.pem`, and `p0.pem` and `p0.key` for process 0.
     pub certificates: PathBuf,
-    /// The names that the certificates of the processes are for, and by which their files are called, if not `p0.demo` and so on.
+    /// The names in the processes' certificates, which also name their files. Empty: `p0.demo` and so on.
     pub holders: Vec<String>,
     /// The safety predicates that the operator trusts the network to keep, and perhaps [`AUTHENTIC_LINKS`].
     pub assume: Vec<String>,
-    /// What becomes of a process that has crashed. `None`, for clusters without a file: what its options say, which may name a folder.
+    /// How a crashed process recovers. `None`, for a cluster without a file: from disk if its options name a storage folder.
     pub recovery: Option<Recovery>,
     /// The share of incoming frames that is thrown away, for tests.
     pub loss: f64,
     /// Where the processes are, by id.
     pub addresses: Vec<SocketAddr>,
-    /// Where they are instead, by id, if they have host names, share ports or may move. Not for UDP.
+    /// The addresses to use instead, by id, if processes have host names, share ports or may move. Not for UDP.
     pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
 }
@@ -211,7 +211,7 @@ impl Cluster {
         Err(self.problem(format!("expected an id of 0 to {}, because the cluster has {} processes; found {id}", self.n() - 1, self.n())))
     }
 
-    /// Whether the file expects of a process what it does: to have a folder for what it must not forget, or to have none.
+    /// Checks that the process has a storage folder exactly if `recovery` requires one.
     pub(crate) fn admits(&self, storage: Option<&Path>) -> Result<(), NetError> {
         match (self.recovery, storage) {
             (Some(Recovery::Disk), None) => {
@@ -324,7 +324,7 @@ pub fn duration(text: &str) -> Option<Duration> {
 pub enum TransportKind {
     /// One datagram a frame.
     Udp,
-    /// A connection each way, frames with their length before them.
+    /// One connection for each pair of processes, with length-prefixed frames.
     Tcp,
     /// The same with TLS 1.3: both sides show the certificate of their process.
     Tls,

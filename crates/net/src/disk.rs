@@ -1,11 +1,11 @@
 //! The log of a process in a file: `p0.log` in a folder, and beside it `p0.lock`, which a running process holds.
 //!
-//! Everything that one turn of the loop makes durable is one batch: one write, one sync, and whoever waited for it goes on. When the disk is
-//! full, the batch waits and is tried again, and so does who needs it; when writing or syncing fails in another way, nothing can be said of
-//! the file any more, and the process ends: it comes back from what can be read, as after a crash.
+//! The records of one turn of the loop form one batch: one write and one sync, after which the waiting instances continue. If the disk is
+//! full, the batch is retried and its instances keep waiting. After any other write or sync error the content of the file is unknown, so
+//! the process stops. On restart it recovers as after a crash.
 //!
-//! The file grows with every round. When the process starts, and when it is many times as long as what is needed of it, it is written
-//! anew: beside the old one, synced, and put in its place. Where there is no room for that, the old one goes on.
+//! The file grows with every round. It is compacted at the start, and when it has grown to several times its compacted length: a new file
+//! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use.
 
 use crate::NetError;
 use heardof_core::Pid;
@@ -52,17 +52,17 @@ impl Medium for File {
 pub(crate) struct Disk {
     process: Pid,
     path: PathBuf,
-    /// Locked as long as the process runs. Not the log itself: that one is replaced, and whoever has just opened the old one would find it
-    /// free.
+    /// Locked while the process runs. The log itself cannot be the lock: compaction replaces it, and a process that had just opened the old
+    /// file would find it unlocked.
     _lock: File,
     pub(crate) medium: Box<dyn Medium>,
     log: Log,
     length: u64,
     /// How long it is when it is written anew.
     anew_at: u64,
-    /// Whose record is in the batch that is being filled.
+    /// The instances and rounds that wait for the batch being filled.
     waits: Vec<(InstanceId, u64)>,
-    /// A batch that the disk had no room for, who waits for it, and when it is tried again.
+    /// A batch that did not fit on the disk, with its waiting instances and the time of the retry.
     stuck: Option<Stuck>,
     /// How often it was full.
     pub(crate) full: u64,
@@ -126,13 +126,13 @@ impl Disk {
     }
 }
 
-/// When a log that is so long anew is to be written anew.
+/// The length at which to compact a log whose compacted length is `length`.
 fn long(length: u64) -> u64 {
     SMALL.max(GROWTH * length)
 }
 
-/// Puts a log with only these entries in the place of the one at `path`; its length comes last. `None`: there is no room for it, and the old
-/// one stays.
+/// Puts a log with only these entries in the place of the one at `path`; its length comes last. `None`: there is no room for it, and the
+/// old one stays.
 fn written_anew(path: &Path, owner: &Owner, entries: &BTreeMap<InstanceId, Entry>) -> io::Result<Option<(File, Log, u64)>> {
     let (mut bytes, mut log) = storage::create(owner);
     entries.iter().for_each(|(instance, entry)| log.put(*instance, entry));
@@ -141,7 +141,7 @@ fn written_anew(path: &Path, owner: &Owner, entries: &BTreeMap<InstanceId, Entry
     let file = match write(&beside, &bytes) {
         Ok(file) => file,
         Err(error) => {
-            // It takes room that somebody else may need; if it stays, the next one here removes it.
+            // Free the space of the partial file. If that fails, the next compaction removes it.
             let _ = std::fs::remove_file(&beside);
             return if is_full(&error) { Ok(None) } else { Err(error) };
         }
@@ -170,7 +170,7 @@ impl Disk {
         self.waits.extend(waits.map(|round| (instance, round)));
     }
 
-    /// Makes durable what was put; who waited for it. Nobody does yet if the disk is full.
+    /// Makes the pending entries durable. Returns the instances and rounds that may continue: none while the disk is full.
     pub(crate) fn commit(&mut self, now: Instant) -> Result<Vec<(InstanceId, u64)>, NetError> {
         let mut done = vec![];
         if let Some(stuck) = self.stuck.take() {
@@ -212,7 +212,7 @@ impl Disk {
         self.stuck.is_some()
     }
 
-    /// When [`commit`](Disk::commit) is to be called again: there was no room on the disk, or nobody has called it for what was put.
+    /// When to call [`commit`](Disk::commit) again, because the disk was full or entries are pending.
     pub(crate) fn again(&self, now: Instant) -> Option<Instant> {
         let put = (!self.waits.is_empty()).then_some(now);
         self.stuck.as_ref().map(|stuck| stuck.again).or(put)

@@ -21,7 +21,8 @@ const LONGEST_WAIT: Duration = Duration::from_millis(100);
 /// A retired process answers stragglers at most so many times as long as [`Options::linger`].
 const LONGEST_LINGER: u32 = 10;
 
-/// Who knows that all have finished ends after so many round time-outs of silence. Who does not know it yet asks, ever less often.
+/// A process that knows that all have finished exits after this many round time-outs of silence. Until then it answers the peers that do
+/// not know yet, which ask at growing intervals.
 const SILENCE: u32 = 5;
 
 /// How a process runs, besides what the cluster file says.
@@ -31,10 +32,10 @@ pub struct Options {
     pub fingerprint: u64,
     /// Where to write the heard-of trace.
     pub trace: Option<PathBuf>,
-    /// The folder in which the process keeps what it must not forget when it crashes. Started again with the same folder, it goes on where
-    /// it was; without one, it must not be started again.
+    /// The folder for the durable state. Restarted with the same folder, the process continues where it was. Without a folder it must not
+    /// be restarted.
     pub storage: Option<PathBuf>,
-    /// After how long of hearing nobody to give up.
+    /// How long to wait for the first peer before giving up.
     pub wait: Duration,
     /// How long to wait for the last peers before the first round, once some are there.
     pub gather: Duration,
@@ -49,12 +50,12 @@ pub struct Options {
     pub seed: u64,
     /// Whether to end with the decision, or only when the process halts or the time is over.
     pub retire_when_decided: bool,
-    /// Whether a decided process tells its outputs to those that come late: see [`Config::passes_on`].
+    /// Whether a decided process forwards its outputs to stragglers: see [`Config::passes_on`].
     pub passes_on: bool,
 }
 
 impl Options {
-    /// Ten seconds to hear somebody, one to gather, two to linger, no limit, no trace.
+    /// The defaults: `wait` 10 s, `gather` 1 s, `linger` 2 s, no time limit and no trace.
     pub fn new(fingerprint: u64) -> Options {
         Options {
             fingerprint,
@@ -72,23 +73,23 @@ impl Options {
     }
 }
 
-/// What a process says while it runs.
+/// An event that a process reports while it runs.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Event<'a> {
-    /// Something of its node.
+    /// An output of its node.
     Output(&'a Output),
-    /// It comes back with outputs, fields and values, that it had before it crashed.
+    /// It has recovered these outputs (field and value) from before a crash.
     Remembered(&'a [(&'static str, Datum)]),
-    /// It does not listen to a peer. Said once for each peer and reason.
+    /// It refuses a peer. Reported once for each peer and reason.
     Refused(&'a Refused),
-    /// What is assumed of the network was not so, as far as this process sees: from here on nothing is promised.
+    /// An assumed safety predicate was violated, as far as this process can see. The algorithm's guarantees no longer apply.
     Broken {
         /// The safety predicate.
         predicate: &'static str,
         /// The round that did not satisfy it.
         round: usize,
     },
-    /// There is no room on the disk for what it must not forget: it waits, and says nothing that depends on it.
+    /// The disk is full. The process waits, and sends nothing that depends on the unwritten state.
     DiskFull,
     /// There is room again, and it goes on.
     DiskHasRoom,
@@ -101,7 +102,7 @@ pub enum Ending {
     Retired,
     /// It could not go on.
     Stopped(Alarm),
-    /// The time was over.
+    /// The time limit was reached.
     TimeLimit,
 }
 
@@ -110,29 +111,29 @@ pub enum Ending {
 pub struct Outcome {
     /// Why it ended.
     pub ending: Ending,
-    /// The outputs that changed: field, value, and the round; for those that it came back with, the round it came back into.
+    /// The outputs that changed: field, value and round. A recovered output has the round in which the process resumed.
     pub outputs: Vec<(&'static str, Datum, u64)>,
-    /// Who told them, if the own rounds did not bring them.
+    /// The process that forwarded the outputs, if this one did not compute them.
     pub forwarded_by: Option<Pid>,
     /// The rounds executed.
     pub rounds: u64,
     /// How the communication predicates fared, as far as this process saw.
     pub seen: Vec<Seen>,
-    /// Who is not known to have finished.
+    /// The processes not known to have finished.
     pub unfinished: Vec<Pid>,
     /// What the node counted.
     pub counters: Counters,
     /// Frames dropped because too many waited.
     pub overflow: u64,
-    /// Datagrams and connections of nobody in the cluster.
+    /// Datagrams and connections refused as not coming from the cluster.
     pub strangers: u64,
-    /// Who was refused, and why.
+    /// The refused peers, with reasons.
     pub refused: Vec<Refused>,
     /// Frames thrown away on purpose.
     pub injected_loss: u64,
     /// How often the disk was full. Nothing is lost by that but time.
     pub full_disk: u64,
-    /// The round in which it came back, if it had been here before; 0 if it was over then.
+    /// The round in which the process resumed, if it was restarted; 0 if its instance had retired.
     pub recovered: Option<u64>,
     /// From start to retirement (to the end, if it never came).
     pub decided_after: Duration,
@@ -162,15 +163,15 @@ struct Driver<'a, P: Specified> {
     alarm: Option<Alarm>,
     /// When this process retired, by its clock.
     retired: Option<Duration>,
-    /// When somebody who has not finished was last heard.
+    /// When an unfinished process was last heard.
     straggler: Duration,
-    /// When anybody was.
+    /// When any process was last heard.
     heard: Duration,
     /// When all were first known to have finished.
     complete: Option<Duration>,
 }
 
-/// Runs process `me` of the cluster to its end. `on_news` is told everything as it happens.
+/// Runs process `me` of the cluster to its end, and passes each event to `on_news`.
 ///
 /// The parameters of the algorithm come from the cluster file. Every record of the trace is written before a frame that depends on it is
 /// sent, so the trace of a process that is killed replays; with [`Options::storage`] it goes on when the process is started again.
@@ -276,7 +277,7 @@ impl<P: Specified> Driver<'_, P> {
         loop {
             self.settle()?;
             let now = self.host.elapsed();
-            // One that has come back with its decision needs nobody.
+            // A process that has recovered its decision needs no peers.
             if cluster.n() > 1 && now >= self.options.wait && !self.hosted.node.heard_anybody() && self.retired.is_none() {
                 let others = Pid::all(cluster.n()).filter(|q| *q != me);
                 let peers = others.map(|q| (q, cluster.addresses[q.index()])).collect();
@@ -326,7 +327,7 @@ impl<P: Specified> Driver<'_, P> {
             *waits_for_room = host.is_disk_full();
             on_news(if *waits_for_room { &Event::DiskFull } else { &Event::DiskHasRoom });
         }
-        // A process that comes back with its decision has told it in another life.
+        // A recovered decision causes no `Output::Changed`: that was emitted before the restart.
         if let Some(outputs) = hosted.app.0.take()
             && outcome.outputs.is_empty()
         {

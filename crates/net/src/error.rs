@@ -1,4 +1,4 @@
-//! What goes wrong around a process. All of it is the environment's or the user's: exit code 2.
+//! Errors of a process. All are caused by the environment or the user: exit code 2.
 
 use heardof_core::Pid;
 use heardof_node::storage::Refusal;
@@ -16,7 +16,7 @@ pub enum NetError {
     Cluster {
         /// The file.
         file: String,
-        /// The line, from 1, if it can be told.
+        /// The line, from 1, if it is known.
         line: Option<usize>,
         /// What was expected and what was found.
         problem: String,
@@ -28,16 +28,16 @@ pub enum NetError {
         /// Why.
         error: io::Error,
     },
-    /// A certificate or a key is of no use.
+    /// A certificate or a key is invalid or cannot be created.
     Certificate {
         /// The file.
         path: PathBuf,
         /// Why.
         why: String,
     },
-    /// The disk does not keep what a process must not forget: it cannot be written, or does not say that it has.
+    /// The durable state cannot be read, written or synced.
     Storage {
-        /// Whose disk it is.
+        /// The process that owns the disk.
         process: Pid,
         /// The file or folder.
         path: PathBuf,
@@ -48,21 +48,21 @@ pub enum NetError {
     Locked {
         /// The log.
         path: PathBuf,
-        /// Whose it is.
+        /// The process that owns it.
         process: Pid,
     },
-    /// The log cannot be trusted: whoever goes on with it may contradict what it said before.
+    /// The log cannot be trusted: a process that used it could contradict its earlier messages.
     Refused {
         /// The log.
         path: PathBuf,
         /// Why.
         refusal: Refusal,
     },
-    /// An instance does not come back.
+    /// An instance cannot be recovered.
     Recover(RecoverError),
-    /// The network cannot be waited for.
+    /// The operating system's event queue for sockets cannot be set up or polled, for example because too many files are open.
     Network(io::Error),
-    /// The own address cannot be listened at.
+    /// The process cannot listen at its address.
     Listen {
         /// The process.
         me: Pid,
@@ -73,7 +73,7 @@ pub enum NetError {
     },
     /// No other process was heard in time.
     Alone {
-        /// How long it was waited.
+        /// How long the process waited.
         waited: Duration,
         /// The processes and where they should be.
         peers: Vec<(Pid, SocketAddr)>,

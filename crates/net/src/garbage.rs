@@ -1,4 +1,4 @@
-//! Garbage, for tests: what no process of the cluster would ever send, thrown at one of them.
+//! Invalid datagrams, to test how a process handles them.
 //!
 //! Random bytes, damaged and cut frames, frames of other clusters, algorithms and versions, of unknown senders, with huge round numbers
 //! and with payloads that are no messages. All of it must be dropped, counted and forgotten.
@@ -106,13 +106,13 @@ impl Garbage {
     }
 }
 
-/// Throws `count` datagrams from `socket` at `to`. How many the system took.
+/// Sends `count` datagrams from `socket` to `to`. Returns how many the operating system accepted.
 pub fn throw(socket: &UdpSocket, to: SocketAddr, garbage: &mut Garbage, count: usize) -> io::Result<usize> {
     let mut taken = 0;
     for _ in 0..count {
         match socket.send_to(&garbage.datagram(), to) {
             Ok(_) => taken += 1,
-            // Nobody listens at the moment, or buffers are full: garbage may get lost like anything else.
+            // The port is closed or the buffers are full: the datagram is just lost.
             Err(error) if matches!(error.kind(), io::ErrorKind::ConnectionRefused | io::ErrorKind::WouldBlock) => {}
             Err(error) => return Err(error),
         }

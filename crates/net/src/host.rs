@@ -1,12 +1,12 @@
-//! What every driver does with a node: wait for the network, and settle what came of it.
+//! The part that all drivers share: wait for the network, then persist and send the node's results.
 //!
 //! ```text
 //!   wait ──► frames, timers ──► the node ──► settle: trace ─► disk: one write, one sync ─► who waited goes on ─► .. ─► network
 //!                                                └────► what does not depend on the disk leaves at once
 //! ```
 //!
-//! **Persist before send**: an instance that waits for the disk has queued nothing that depends on it, so what is queued may leave while the
-//! disk works; what follows from the record leaves after it is durable.
+//! **Persist before send**: an instance that waits for the disk has queued no message that depends on its record. So queued frames may be
+//! sent before the sync, and messages that depend on the record are sent after it.
 
 use crate::clients::Clients;
 use crate::clock::now;
@@ -94,13 +94,13 @@ impl Loss {
     }
 }
 
-/// What the frames of process `me` begin with. Processes that disagree on the size of the cluster or on parameters must not understand
-/// each other, so the fingerprint of frames covers them, too.
+/// The frame header of process `me`. Its fingerprint also covers the size of the cluster and the parameters, so processes that disagree on
+/// these refuse each other's frames.
 pub fn frame_header<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64) -> Result<wire::Header, NetError> {
     Identity::of::<P>(cluster, me, fingerprint).map(|identity| identity.header)
 }
 
-/// Who a process is, for the others.
+/// How a process identifies itself to its peers.
 #[derive(Clone)]
 pub(crate) struct Identity {
     pub(crate) header: wire::Header,
@@ -134,7 +134,7 @@ fn header<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64, parameters: 
     wire::Header { cluster, fingerprint, sender: me }
 }
 
-/// What a node lives on.
+/// The network, disk, trace file and clock of a node.
 pub(crate) struct Host {
     transport: Transport,
     refusals: Refusals,
@@ -228,7 +228,7 @@ impl Host {
         self.disk.as_ref().map_or(0, |disk| disk.full)
     }
 
-    /// The next peer to tell of that is refused.
+    /// The next refusal to report.
     pub(crate) fn refused(&mut self) -> Option<Refused> {
         self.refusals.next()
     }
@@ -279,7 +279,7 @@ impl Host {
         Ok(())
     }
 
-    /// Tells what is to be told, makes durable what is to be durable, and sends what is to be sent.
+    /// Reports the node's outputs, persists its records and sends its frames.
     pub(crate) fn settle(&mut self, node: &mut dyn Engine, tell: &mut dyn FnMut(InstanceId, &Output)) -> Result<(), NetError> {
         for _ in 0..SYNCS_PER_TURN {
             self.outputs(node, tell)?;

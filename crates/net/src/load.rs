@@ -1,4 +1,4 @@
-//! Load for a benchmark: one process keeps so many instances in flight, all decide each of them.
+//! Load for a benchmark: one process keeps a fixed number of instances in flight, and all processes decide each of them.
 //!
 //! ```text
 //!   proposer   ▓▓▓▓▓▓▓▓ in flight ─► decided ─► as many new ones, in the same turn
@@ -22,7 +22,7 @@ const QUIET: Duration = Duration::from_millis(300);
 /// How much, and for how long.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
-    /// Who proposes.
+    /// The process that proposes.
     pub proposer: Pid,
     /// How many instances run at once.
     pub in_flight: u64,
@@ -41,9 +41,9 @@ pub struct Measured {
     pub elapsed: Duration,
     /// CPU time of the process meanwhile, if the system tells.
     pub cpu: Option<Duration>,
-    /// All decisions, mixed, whatever their order: the same at all processes, or something is wrong.
+    /// An order-independent digest of all decisions. It must be equal at all processes.
     pub digest: u64,
-    /// Nanoseconds from proposal to decision; empty at those who do not propose.
+    /// Nanoseconds from proposal to decision; empty except at the proposer.
     pub latency: Histogram<u64>,
     /// Alarms of instances.
     pub alarms: u64,
@@ -53,9 +53,9 @@ pub struct Measured {
 
 /// The algorithm under load: what a process proposes in an instance, or would, and a digest of what was decided.
 pub struct Workload<P: Process> {
-    /// Distinct inputs are the honest load.
+    /// The input of a process in an instance. Use distinct inputs for a realistic load.
     pub input: fn(InstanceId, Pid) -> P::Input,
-    /// Of a state with the outputs.
+    /// The digest of the outputs in a state.
     pub decision: fn(&P) -> u64,
 }
 

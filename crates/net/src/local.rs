@@ -6,14 +6,14 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Deref;
 
-/// Ports that no system gives to those who call: one whose listener is away for a moment could otherwise be taken by somebody's call, even by
-/// the very call that looks for the listener.
+/// Ports below the ephemeral range. Otherwise an outgoing connection could take a port while its listener restarts, even the connection
+/// that is trying to reach that listener.
 const PORTS: std::ops::Range<u16> = 10_000..32_000;
 
 /// Loopback addresses that are reserved: as long as this value lives, no other call of [`reserve_addresses`], in any process, returns them.
 /// Processes of a cluster can listen at them, over UDP and TCP alike, end, and listen again.
 ///
-/// Linux reserves them; elsewhere they were free a moment ago, and whoever binds them soon gets them.
+/// Only Linux reserves them. On other systems they were free a moment ago, and any process can bind them.
 pub struct ReservedAddresses {
     addresses: Vec<SocketAddr>,
     reserved: Vec<Socket>,
@@ -34,10 +34,10 @@ impl Deref for ReservedAddresses {
     }
 }
 
-/// So many loopback addresses whose ports are free, for UDP and TCP alike, drawn at random.
+/// Reserves `count` random loopback addresses whose ports are free for both UDP and TCP.
 ///
 /// # Errors
-/// If there are not so many.
+/// If too few ports are free.
 pub fn reserve_addresses(count: usize) -> io::Result<ReservedAddresses> {
     // The standard library has no other source of chance.
     let start = RandomState::new().hash_one(count) as usize % PORTS.len();
@@ -51,17 +51,17 @@ pub fn reserve_addresses(count: usize) -> io::Result<ReservedAddresses> {
     Ok(ReservedAddresses { addresses, reserved: if cfg!(target_os = "linux") { reserved } else { vec![] } })
 }
 
-/// The same without a reservation: the addresses were free a moment ago, and whoever binds them soon gets them.
+/// Like [`reserve_addresses`] without the reservation: the addresses were free a moment ago, and any process can bind them.
 ///
 /// # Errors
-/// If there are not so many.
+/// If too few ports are free.
 #[deprecated(note = "use `reserve_addresses`, which keeps other callers from getting the same addresses")]
 pub fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
     Ok(reserve_addresses(count)?.to_vec())
 }
 
-/// A socket that is bound and never listens. Linux lets a listener bind the same port if both sockets may reuse addresses. This one is allowed
-/// to only after it is bound, so that it gets no port that anybody has, not even one that is reserved in the same way.
+/// A socket that is bound and never listens. Linux lets a listener bind the same port if both sockets set `SO_REUSEADDR`. This one sets it
+/// only after binding, so it never gets a port that is in use or reserved in the same way.
 fn reserve(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
     socket.bind(&address.into())?;

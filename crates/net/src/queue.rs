@@ -1,10 +1,10 @@
 //! Bytes that wait between a connection and a service.
 
-/// Room of which no connection has to give anything back.
+/// A buffer of up to this capacity is never shrunk.
 const ROOM: usize = 64 * 1024;
 
-/// Bytes that come in at the end and are used from the beginning. What waits lies still: were it moved each time, a connection would cost most when most waits there,
-/// and what a moment without a processor has left behind would stay.
+/// A FIFO of bytes. Consuming does not shift the rest each time: that would make a connection slowest when its backlog is largest, so the
+/// backlog from a short stall would never clear.
 #[derive(Default)]
 pub(crate) struct Queue {
     bytes: Vec<u8>,

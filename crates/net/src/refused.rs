@@ -1,11 +1,11 @@
-//! Whom a process does not listen to, and why: in words, for whoever has to do something about it.
+//! Reports to the operator which peers a process refuses, and why.
 //!
 //! ```text
 //!   frame of another world ──► has it a greeting? ──► what differs: cluster, algorithm, version, size, parameters
 //!                                    └─► no: the peer is told who speaks here, so that it says who it is; after a second it is told of anyway
 //! ```
 //!
-//! Each peer is told of once for each reason, and of so many reasons at most: whoever sends garbage makes no flood of lines.
+//! Each peer is reported once per reason, for a limited number of reasons, so invalid traffic cannot flood the log.
 
 use crate::clock::now;
 use heardof_core::Pid;
@@ -18,19 +18,19 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-/// Of how many reasons to refuse it a peer is told of, and all who are no peers together.
+/// How many reasons are reported for each peer, and for all unknown senders together.
 pub const REASONS: usize = 8;
 
-/// How long a peer has to say who it is, and how long until it is told again who speaks here.
+/// How long a refused peer has to send its greeting, and the interval between hellos to it.
 pub const GREETING: Duration = Duration::from_secs(1);
 
 /// How many characters of a text of another process are shown.
 const SHOWN: usize = 100;
 
-/// A peer that this process does not listen to.
+/// A peer that this process refuses.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Refused {
-    /// Who it is; `None`: it has not shown to be anybody of the cluster.
+    /// Its id; `None` if it has not identified itself as a process of the cluster.
     pub peer: Option<Pid>,
     /// Where it is.
     pub address: SocketAddr,
@@ -38,7 +38,7 @@ pub struct Refused {
     pub why: Why,
 }
 
-/// Why a peer is refused. Texts are the other process's, cut to 100 characters.
+/// Why a peer is refused. Strings from the peer are cut to 100 characters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Why {
     /// Its frames have another version.
@@ -48,9 +48,9 @@ pub enum Why {
     },
     /// It belongs to another cluster.
     Cluster {
-        /// This one.
+        /// The cluster of this process.
         expected: String,
-        /// Its own.
+        /// The cluster of the peer.
         found: String,
     },
     /// It runs another algorithm.
@@ -64,9 +64,9 @@ pub enum Why {
     Fingerprint {
         /// The algorithm.
         algorithm: String,
-        /// That of the version here.
+        /// The fingerprint of this process.
         expected: u64,
-        /// That of the version there.
+        /// The fingerprint of the peer.
         found: u64,
     },
     /// Its cluster file has another number of processes.
@@ -78,19 +78,19 @@ pub enum Why {
     },
     /// It runs the algorithm with other parameters.
     Parameters {
-        /// Those here.
+        /// The parameters of this process.
         expected: String,
-        /// Those there.
+        /// The parameters of the peer.
         found: String,
     },
-    /// It belongs to another cluster or runs something else, and does not say what.
+    /// Its cluster or fingerprint differs, and no greeting explains how.
     Unknown,
-    /// It speaks in the name of another process.
+    /// It claims to be another process.
     Claims {
-        /// Of this one.
+        /// The claimed id.
         claims: Pid,
     },
-    /// What it says are no frames.
+    /// Its bytes are not valid frames.
     NoFrames,
     /// No process of the cluster has its address.
     Stranger,
@@ -101,7 +101,7 @@ pub enum Why {
     },
     /// It does not accept the certificate of this process.
     RefusesUs {
-        /// What it says.
+        /// The reason, from its TLS alert.
         why: String,
     },
 }
@@ -185,11 +185,11 @@ fn shown(text: &str) -> String {
 struct Peer {
     /// Version, cluster and fingerprint of its frames, and whether it was told of them.
     worlds: Vec<((u8, u64, u64), bool)>,
-    /// Since when it is refused, and when it is told again who speaks here.
+    /// When it was first refused, and when the next hello to it is due.
     since: Option<(Instant, Instant)>,
 }
 
-/// Everybody who is refused.
+/// All refused senders.
 pub(crate) struct Refusals {
     header: Header,
     greeting: Greeting,
@@ -197,7 +197,7 @@ pub(crate) struct Refusals {
     peers: Vec<Peer>,
     told: Vec<Refused>,
     news: VecDeque<Refused>,
-    /// To whom a hello is due.
+    /// The peers to which a hello is due.
     greet: Vec<Pid>,
 }
 
@@ -207,17 +207,17 @@ impl Refusals {
         Refusals { header, greeting, addresses: addresses.to_vec(), peers, told: vec![], news: VecDeque::new(), greet: vec![] }
     }
 
-    /// The next one to tell of.
+    /// The next refusal to report.
     pub(crate) fn next(&mut self) -> Option<Refused> {
         self.news.pop_front()
     }
 
-    /// Who is to be told who speaks here.
+    /// Takes the peers to which a hello is due.
     pub(crate) fn greet(&mut self) -> Vec<Pid> {
         std::mem::take(&mut self.greet)
     }
 
-    /// Somebody is refused.
+    /// Queues a refusal for reporting, unless it is known or exceeds the limit.
     pub(crate) fn tell(&mut self, refused: Refused) {
         // Strangers have as many ports as they like.
         let is_same = |other: &&Refused| other.peer == refused.peer && (other.peer.is_some() || other.address.ip() == refused.address.ip());
@@ -233,7 +233,7 @@ impl Refusals {
     pub(crate) fn frame(&mut self, from: Pid, bytes: &[u8]) {
         let (Some(names), Some(peer)) = (wire::names(bytes), self.peers.get_mut(from.index())) else { return };
         if names == (VERSION, self.header.cluster, self.header.fingerprint) {
-            // Damaged, or of somebody else than it says.
+            // The frame is damaged, or names the wrong sender.
             if let Ok(frame) = wire::decode(bytes)
                 && frame.header.sender != from
             {
@@ -271,17 +271,17 @@ impl Refusals {
     }
 }
 
-/// How many who are refused are told of in one turn.
+/// How many refusals are reported in one turn.
 const REFUSED: usize = 16;
 
-/// What goes wrong on a network and stops nobody.
+/// Network problems that do not stop the process.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     /// Frames dropped because too much waits.
     pub(crate) overflow: u64,
-    /// Datagrams and connections of nobody in the cluster.
+    /// Datagrams and connections refused as not coming from the cluster.
     pub(crate) strangers: u64,
-    /// Who is refused, and why, since somebody last looked.
+    /// The refusals since the host last drained this list.
     pub(crate) refused: Vec<Refused>,
 }
 

@@ -5,8 +5,8 @@
 //!   └─────────────────────────────────────────────────────────────────────────────────────────────────────────────┘
 //! ```
 //!
-//! What came in at once is handled at once: decisions of one turn are told before the application proposes, what it proposes travels in the
-//! same frames as the decisions, and everything to be made durable is one sync. So the busier a node, the less a decision costs.
+//! Each turn handles its input as a batch. Decisions are reported before the application proposes, new proposals share frames with those
+//! decisions, and all records share one sync. So the busier a node is, the less a decision costs.
 
 use crate::host::{Host, Identity, nanos};
 use crate::{Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
@@ -20,8 +20,8 @@ use std::time::Duration;
 /// How long a node sleeps at most before it asks the application.
 const LONGEST_WAIT: Duration = Duration::from_millis(100);
 
-/// A node that sleeps, sleeps so long at least, unless the network wakes it. One tick of the scheduler: rounds that are left at their
-/// deadline are rare, and a system that is to wake up sooner sets its clock anew each time, which costs more than the rest of the turn.
+/// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler. Few rounds end at their deadline, and a shorter
+/// sleep makes the kernel reprogram its timer each time, which costs more than the rest of the turn.
 pub const SHORTEST_SLEEP: Duration = Duration::from_millis(10);
 
 /// An application that proposes by itself.
@@ -33,8 +33,8 @@ pub trait Service<P: Process>: App<P> {
     /// Called once, before the node starts.
     fn begin(&mut self, _node: &mut Node<P>) {}
 
-    /// Called when everything is sent: what the node wants to be [kept](App::keep) is made durable, and told it
-    /// ([`Node::handle_durable`]). Whether that was anything: then the next turn comes at once.
+    /// Called after sending. Makes the states passed to [`App::keep`] durable, and confirms them with [`Node::handle_durable`]. Returns
+    /// whether there were any; if so, the next turn starts at once.
     ///
     /// # Errors
     /// If the disk cannot be trusted any more: the node ends.
@@ -42,15 +42,15 @@ pub trait Service<P: Process>: App<P> {
         Ok(false)
     }
 
-    /// Something comes from a client: how many of the bytes were used, those that are left come again with more; `None` hangs up.
+    /// Handles input from a client. Returns how many bytes were consumed; the rest is offered again with later bytes. `None` disconnects.
     fn client(&mut self, _client: ClientId, _what: FromClient<'_>) -> Option<usize> {
         None
     }
 
-    /// Called after each turn: what clients are to be told.
+    /// Called after each turn to write replies to clients.
     fn answer(&mut self, _clients: &mut Clients) {}
 
-    /// How long the node may sleep now, at most: at least ten times a second it does not.
+    /// The longest time that the node may sleep now. It wakes at least ten times a second anyway.
     fn patience(&self) -> Duration {
         LONGEST_WAIT
     }
@@ -58,7 +58,7 @@ pub trait Service<P: Process>: App<P> {
     /// Something went wrong with an instance.
     fn alarm(&mut self, _instance: InstanceId, _alarm: &Alarm) {}
 
-    /// The node does not listen to a peer. Told once for each peer and reason; somebody has to do something about it.
+    /// The node refuses a peer, which needs the operator's attention. Called once for each peer and reason.
     fn refused(&mut self, _refused: &Refused) {}
 }
 
@@ -67,9 +67,9 @@ pub trait Service<P: Process>: App<P> {
 pub struct ServeOptions {
     /// The fingerprint of the algorithm (`heardof_core::trace::fingerprint`).
     pub fingerprint: u64,
-    /// The folder in which the process keeps what it must not forget when it crashes. `None`: it must not be started again.
+    /// The folder for the durable state. With `None` the process must not be restarted.
     pub storage: Option<PathBuf>,
-    /// Where clients are let in, if there are any. With [`TransportKind::Tls`](crate::TransportKind) they speak TLS, too, and need no certificate.
+    /// The address for clients, if any. With [`TransportKind::Tls`](crate::TransportKind) they use TLS too, but need no certificate.
     pub clients: Option<SocketAddr>,
     /// How long to wait for the last peers before the first round, once some are there.
     pub gather: Duration,
@@ -79,7 +79,7 @@ pub struct ServeOptions {
     pub linger: Duration,
     /// See [`Config::votes`].
     pub votes: u8,
-    /// How many instances may run at once.
+    /// How many instances may be live at once.
     pub max_instances: usize,
     /// How many finished instances are remembered to answer stragglers.
     pub max_finished: usize,
@@ -112,7 +112,7 @@ pub struct Served {
     pub counters: Counters,
     /// Frames dropped because too much waited.
     pub overflow: u64,
-    /// Datagrams and connections of nobody in the cluster.
+    /// Datagrams and connections refused as not coming from the cluster.
     pub strangers: u64,
     /// Frames thrown away on purpose.
     pub injected_loss: u64,
@@ -120,8 +120,8 @@ pub struct Served {
     pub full_disk: u64,
 }
 
-/// Runs process `me` of the cluster until the service ends it. What is durable comes back first: the service is told the decisions of
-/// instances that were over.
+/// Runs process `me` of the cluster until the service ends it. Durable instances are recovered first, and the service receives the
+/// decisions of the retired ones.
 ///
 /// # Errors
 /// Only those of the environment: a port in use, a disk that fails or whose content cannot be trusted.

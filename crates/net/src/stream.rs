@@ -8,8 +8,8 @@ use mio::net::TcpStream;
 use std::io::{self, Read, Write};
 use std::time::Duration;
 
-/// Has the system end a connection on which nothing that is sent arrives for so long. By itself it tries for minutes, and so seldom that a connection may be silent for
-/// as long after the network is back as it was away.
+/// Makes the kernel close a connection whose sent data is unacknowledged for `after`. By default it retries for minutes, at intervals so
+/// long that a connection may stay silent after an outage for as long as the outage lasted.
 pub(crate) fn ends_when_lost(socket: &TcpStream, after: Duration) {
     // It is still a connection without.
     #[cfg(any(target_os = "linux", target_os = "android"))]
@@ -18,10 +18,10 @@ pub(crate) fn ends_when_lost(socket: &TcpStream, after: Duration) {
     let _ = (socket, after);
 }
 
-/// How long nothing is heard on a connection before the system asks whether the other side is there, how often it asks, and after how many questions it ends it.
+/// TCP keep-alive: the idle time before the first probe, the interval between probes, and their number.
 const IDLE: (Duration, Duration, u32) = (Duration::from_secs(60), Duration::from_secs(10), 3);
 
-/// Has the system end a connection whose other side has gone without a word, even if there is nothing to say.
+/// Makes the kernel close a connection whose peer has vanished, even if there is nothing to send.
 pub(crate) fn ends_when_dead(socket: &TcpStream) {
     let (idle, again, times) = IDLE;
     // It is still a connection without.
@@ -38,7 +38,7 @@ pub(crate) enum Stream {
 }
 
 impl Stream {
-    /// Who its certificate says the peer is; `None`: nobody vouches for it.
+    /// The process named in the peer's certificate; `None` if the peer is not authenticated.
     pub(crate) fn holder(&self) -> Option<Pid> {
         match self {
             Stream::Plain(_) => None,
@@ -69,7 +69,8 @@ impl Stream {
         }
     }
 
-    /// Who sends, by the first frame on a connection; or who is refused, and why. A certificate has to say the same.
+    /// Identifies the sender from the first frame of a connection, which has to match its certificate, if any. The error has the holder of
+    /// the certificate and the reason.
     #[cold]
     pub(crate) fn hello(&self, bytes: &[u8], n: usize) -> Result<Pid, (Option<Pid>, Why)> {
         let holder = self.holder();

@@ -1,16 +1,16 @@
-//! Frames over TCP: one connection for each two processes, opened by whoever has something to say first.
+//! Frames over TCP: one connection for each pair of processes, opened by the first one that has a frame to send.
 //!
 //! ```text
 //!   p0 ── call ──► p1     p1 answers on the same connection: what the system acknowledges travels with what the processes say
 //!   p0 ◄── call ── p1     both at once: the call of the higher id is used, the other one ends
 //! ```
 //!
-//! A frame is preceded by its length, four bytes, little-endian. Who calls says hello first, and all frames of the connection are from
-//! there. A connection that breaks, or breaks a rule, is closed; what is sent until there is another is lost, as the model allows: kept, it
-//! would be late. Who calls is believed to be who it says, or, with TLS, who its certificate says.
+//! A frame is preceded by its length: four bytes, little-endian. The caller first sends a hello, which identifies the sender of all its
+//! frames. Without TLS that identity is trusted; with TLS it has to match the certificate. A connection that fails or violates the protocol
+//! is closed. Frames sent before the next connection attempt are dropped, as the model allows: they would arrive too late anyway.
 //!
-//! All connections read into one buffer, from which frames are handed over as they are; a connection keeps only the frame that has not come
-//! completely. What is sent is collected for each peer and written at once.
+//! All connections read into one buffer, from which frames are delivered without copying. A connection stores only its incomplete frame.
+//! Outgoing frames are collected for each peer and written together.
 
 use crate::Cluster;
 use crate::address::{Endpoint, Tag};
@@ -77,7 +77,7 @@ enum Line {
     Up(usize),
 }
 
-/// A connection with a peer, or with somebody who has not said who it is.
+/// A connection with a peer, or with a caller that has not identified itself yet.
 struct Connection {
     stream: Stream,
     /// Where the peer is. The system does not tell any more once both sides have ended the connection.
@@ -104,7 +104,7 @@ pub(crate) struct Tcp {
     hello: Vec<u8>,
     /// By process; none to oneself.
     peers: Vec<Option<Peer>>,
-    /// Peers for whom something waits.
+    /// The peers with queued frames.
     waiting: Vec<usize>,
     connections: Vec<Option<Connection>>,
     /// Connections that were not read to their end in the last turn.
@@ -194,7 +194,7 @@ impl Tcp {
         }
         match &peer.line {
             Line::Down => {}
-            // What is said first must not be lost: those who follow a leader may speak with each other only when it is gone.
+            // Do not lose the first frames: followers may first talk to each other when their leader is gone.
             Line::Calling(..) if peer.out.len() + LENGTH + frame.len() > FIRST_BYTES => losses.overflow += 1,
             Line::Calling(..) => peer.put(frame),
             Line::Up(_) if peer.out.len() - peer.written + LENGTH + frame.len() > OUTBOX_BYTES => losses.overflow += 1,
@@ -273,8 +273,8 @@ impl Tcp {
         })
     }
 
-    /// Where the next call goes that is answered. If all places are taken, the oldest connection goes that has not said who it is: whoever
-    /// opens many and says nothing must not keep others out.
+    /// A place for an accepted connection. If all are taken, evicts the oldest unidentified connection, so that many silent connections
+    /// cannot lock out the peers.
     fn place(&mut self, losses: &mut Losses) -> Option<usize> {
         let answered = || self.connections.iter().enumerate().filter_map(|(place, c)| Some((place, c.as_ref().filter(|c| !c.called)?)));
         if answered().count() < CONNECTIONS_PER_PEER * self.peers.len() {
@@ -287,8 +287,7 @@ impl Tcp {
         Some(place)
     }
 
-    /// Somebody who has called has said who it is. From now on it is answered on this connection, unless this process has called as well, and
-    /// has the higher id.
+    /// A caller has identified itself. Frames to it now use this connection, unless this process has also called and has the higher id.
     #[cold]
     fn said_hello(&mut self, place: usize, caller: Pid) {
         let is_old = |c: &Option<Connection>| c.as_ref().is_some_and(|c| c.with == Some(caller) && !c.called);
@@ -308,7 +307,7 @@ impl Tcp {
                 }
                 unused = Some(used);
             }
-            // Who calls does not use what it was answered on before.
+            // A peer that calls no longer uses its previous connection.
             Line::Up(_) | Line::Down | Line::Calling(..) => {}
         }
         // What waits for its own call to be answered goes this way.
@@ -352,7 +351,7 @@ impl Tcp {
                 let (why, called) = (connection.stream.refusal(), connection.called);
                 let Some(why) = why else { return self.hang_up(place) };
                 losses.refuse(connection.with.or(connection.stream.holder()), connection.address, why);
-                // Who has called stays until it has read why, or stalls.
+                // An incoming connection stays open until the caller has read the reason, or stalls.
                 if called {
                     return self.hang_up(place);
                 }
@@ -371,7 +370,8 @@ impl Tcp {
             other => return peer.line = other,
         };
         let address = match (stream.take_error(), stream.peer_addr()) {
-            // Where nobody listens, the system may give the call the very port that it calls: it answers itself, and the port is taken.
+            // If the port has no listener, the kernel may choose it as the source port. The socket then connects to itself and blocks the
+            // port.
             (Ok(None), Ok(address)) if stream.local_addr().is_ok_and(|own| own == address) => return peer.down(self.now),
             (Ok(None), Ok(address)) => address,
             (Ok(None), Err(error)) if error.kind() == ErrorKind::NotConnected => return peer.line = Line::Calling(stream, since),
@@ -384,7 +384,7 @@ impl Tcp {
         (peer.patience, peer.unanswered) = (((self.now - since) * 4).clamp(LOST, STALL), 0);
         ends_when_lost(&stream, peer.patience);
         let (place, with) = (self.free(), Pid::new(p));
-        // As for those who call.
+        // As for accepted connections.
         let _ = stream.set_nodelay(true);
         if self.registry.reregister(&mut stream, self.token(place), BOTH).is_err() {
             return;

@@ -5,10 +5,11 @@
 //!                   p0.pem  p0.key    of process 0, for the name `p0.demo`, if the cluster is called `demo`
 //! ```
 //!
-//! Who connects to p1 insists on the name `p1.demo`; who is connected to learns from the certificate who speaks, and the hello has to agree.
-//! A certificate for several processes would let one speak as another: it is refused.
+//! A process that connects to p1 requires the name `p1.demo`. The accepting process identifies the caller by its certificate, and the hello
+//! has to match. A certificate for several processes is refused, because it would let one impersonate another.
 //!
-//! Clients need no certificate. They see that of the process; who shows one of the authority is no client, but somebody whom it vouches for.
+//! Clients see the certificate of the process and need none themselves. A caller on the client port that presents a certificate of the
+//! authority is reported to the service as authenticated.
 
 use crate::error::would_block;
 use crate::refused::Why;
@@ -91,7 +92,7 @@ impl Tls {
         let client = credentials.client().map_err(|e| fail(&e))?.into();
         let [server, for_clients] = [false, true].map(|anybody| credentials.server(anybody).map(Arc::new));
         let tls = Tls { client, server: server.map_err(|e| fail(&e))?, for_clients: for_clients.map_err(|e| fail(&e))?, names };
-        // Better now than by everybody else.
+        // Report a wrong certificate now, before every peer refuses it.
         match tls.holder(&own) {
             Ok(holder) if holder == me => Ok(tls),
             Ok(holder) => Err(fail(&format!("expected the certificate of {me}, found that of {holder}"))),
@@ -106,7 +107,7 @@ impl Tls {
         Secured::new(self, socket, session.into())
     }
 
-    /// A connection that somebody has opened.
+    /// Secures a connection accepted from a peer.
     pub(crate) fn accept(&self, socket: TcpStream) -> Secured {
         let session = ServerConnection::new(self.server.clone()).expect("a configuration with TLS 1.3 has what a connection needs");
         Secured::new(self, socket, session.into())
@@ -118,7 +119,7 @@ impl Tls {
         Secured { anybody: true, ..Secured::new(self, socket, session.into()) }
     }
 
-    /// The one process that a certificate is for, or for whom it is instead.
+    /// The one process that a certificate is for, or a description of the mismatch.
     fn holder(&self, certificate: &CertificateDer<'_>) -> Result<Pid, String> {
         let parsed = ParsedCertificate::try_from(certificate).map_err(|error| error.to_string())?;
         let is_for = |q: &Pid| verify_server_name(&parsed, &self.names[q.index()]).is_ok();
@@ -148,7 +149,7 @@ impl Credentials {
         Ok(client)
     }
 
-    /// `anybody`: also those who show no certificate.
+    /// `anybody`: also accept callers without a certificate.
     fn server(&self, anybody: bool) -> Result<ServerConfig, Box<dyn std::error::Error>> {
         let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider());
         let verifier = if anybody { verifier.allow_unauthenticated() } else { verifier }.build()?;
@@ -169,7 +170,7 @@ impl Credentials {
     }
 }
 
-/// Any certificate in this folder, and its authority: for people who ask.
+/// A client configuration from any certificate in this folder and its authority, for interactive tools.
 pub(crate) fn anybody(folder: &Path) -> Result<Arc<ClientConfig>, NetError> {
     let fail = |error| NetError::File { path: folder.into(), error };
     let files = fs::read_dir(folder).and_then(|files| files.map(|file| Ok(file?.path())).collect::<io::Result<Vec<_>>>()).map_err(fail)?;
@@ -204,7 +205,7 @@ pub(crate) struct Secured {
     socket: TcpStream,
     session: Connection,
     tls: Tls,
-    /// Who comes needs no certificate.
+    /// The caller needs no certificate.
     anybody: bool,
     holder: Option<Pid>,
     /// Bytes that are encrypted and not yet handed to the system: they count as written when they are.
@@ -266,7 +267,7 @@ impl Secured {
         Ok(())
     }
 
-    /// Takes apart what has come, answers, and looks who the peer is.
+    /// Processes received TLS records, sends the replies, and identifies the peer.
     fn advance(&mut self) -> io::Result<()> {
         if let Err(error) = self.session.process_new_packets() {
             return Err(self.refuse(why(error)));
@@ -294,7 +295,7 @@ fn why(error: rustls::Error) -> Why {
     use rustls::Error;
     let certificate = |why: &str| Why::Certificate { why: why.into() };
     match error {
-        // By another authority of the same name, the latter.
+        // `BadSignature` means another authority with the same name.
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
             certificate("its certificate is not signed by this cluster's authority")
         }
@@ -349,7 +350,7 @@ impl Write for Secured {
             if self.taken > 0 {
                 return Ok(std::mem::take(&mut self.taken));
             }
-            // Before it is known who listens, nothing is said.
+            // Send no data before the handshake has identified the peer.
             if if self.anybody { self.session.is_handshaking() } else { self.holder.is_none() } {
                 return Err(ErrorKind::WouldBlock.into());
             }

@@ -1,7 +1,7 @@
-//! What a driver needs of a network: hand over the frames that have come, send others.
+//! The network interface of a driver: receive and send frames.
 //!
-//! One readiness queue of the system, no thread. Frames are handed over as they lie in the read buffer; what is sent is collected and
-//! leaves with [`Transport::flush`], one write for each connection.
+//! It uses one readiness queue of the operating system and no thread. Frames are delivered directly from the read buffer. Outgoing frames
+//! are collected until [`Transport::flush`], which does one write per connection.
 
 use crate::clock::now;
 use crate::listener::Listener;

@@ -1,4 +1,4 @@
-//! Frames as UDP datagrams. Who sends is told by the source address: a process sends from the socket it listens at.
+//! Frames as UDP datagrams. The source address identifies the sender, because a process sends from its listening socket.
 
 use crate::error::would_block;
 use crate::refused::{Losses, Why};

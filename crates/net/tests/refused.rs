@@ -1,4 +1,4 @@
-//! Who is refused, and that both sides say so by name. Processes whose connections are secured.
+//! Refused peers, which both sides report by name, and processes with TLS.
 
 use crate::support::with_enough_time;
 use heardof::core::Pid;
@@ -28,7 +28,7 @@ fn certificates(name: &str) -> PathBuf {
     folder
 }
 
-/// What became of a process, and whom it refused.
+/// The result of a process, and the peers that it refused.
 type Ran = (Result<Outcome, NetError>, Vec<String>);
 
 /// Runs some processes of a cluster at once: each with its own cluster file, input and fingerprint. They have time to say and to decide what
@@ -125,7 +125,7 @@ fn other_clusters_algorithms_and_parameters_are_named() {
 #[test]
 fn a_certificate_of_another_process_is_refused() {
     let cluster = cluster("swapped", TransportKind::Tls, 5).with_parameter("first", "p0").with_parameter("shortcut", "true");
-    // Where p1 should be there is p3, and nobody where p3 should be. The other three decide.
+    // p3 is at the address of p1, and no process is at that of p3. The other three decide.
     let mut swapped = cluster.clone();
     swapped.addresses.swap(1, 3);
     let processes = [0, 2, 4, 3].map(|k| (if k == 3 { &swapped } else { &cluster }, k, 5, 1));
@@ -146,7 +146,7 @@ fn a_foreign_certificate_is_refused() {
     let refused = |k: usize| format!("p{k} at {} is refused: its certificate is not signed by this cluster's authority", ours.addresses[k]);
     let ran = refuse::<OneThirdRule<u64>>(&[(&ours, 0, 5, 1), (&theirs, 1, 5, 1)], &[(0, &refused(1)), (1, &refused(0))]);
     assert!(ran.iter().all(|(outcome, _)| matches!(outcome, Err(NetError::Alone { .. }))), "{ran:#?}");
-    // It trusts everybody, and nobody trusts it.
+    // It trusts all peers, and no peer trusts it.
     fs::copy(ours.certificates.join(AUTHORITY), theirs.certificates.join(AUTHORITY)).expect("copied");
     let refused = format!("p0 at {} refuses the certificate of this process", ours.addresses[0]);
     refuse::<OneThirdRule<u64>>(&[(&ours, 0, 5, 1), (&theirs, 1, 5, 1)], &[(1, &refused)]);

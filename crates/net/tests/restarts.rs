@@ -68,7 +68,7 @@ impl<P: Specified> Run<P> {
             assert_eq!((&outcome.ending, &outcome.outputs[0].1, remembered.len()), (&Ending::Retired, decision, 0));
             assert_eq!(outcome.recovered.is_some(), k < 2, "p{k}");
         }
-        // It needs nobody, and no time.
+        // It needs no peer, and does not wait.
         let (outcome, remembered) = self.run(&[3], Duration::ZERO).swap_remove(0);
         assert_eq!((&outcome.ending, &remembered[..]), (&Ending::Retired, std::slice::from_ref(decision)));
         let read = |k: usize| std::fs::read_to_string(self.folder.join(format!("{k}.trace"))).expect("written");

@@ -31,7 +31,7 @@ fn options<P: Specified>(name: &str, k: usize) -> Options {
     Options {
         trace: Some(directory.join(format!("{k}.trace"))),
         gather: Duration::from_millis(200),
-        // Longer than any process is kept waiting by others on the machine: who has not decided then finds nobody.
+        // Longer than load on the machine can stall a process: after this time an undecided process finds no peers.
         linger: Duration::from_secs(5),
         time_limit: Some(Duration::from_secs(60)),
         seed: 7,
@@ -84,7 +84,7 @@ fn one_third_rule_decides_over_udp_with_loss() {
 #[test]
 fn a_crash_in_the_middle_stops_nobody_else() {
     let after = |k: usize| Duration::from_millis(10 + 10 * k as u64);
-    // Each ends only when the survivors are sure that nobody asks them any more.
+    // Each ends only when the survivors are sure that no straggler is left.
     std::thread::scope(|scope| {
         for k in 0..RUNS {
             scope.spawn(move || {

@@ -1,10 +1,10 @@
-//! The application of a node: which instances it joins, and what it is told.
+//! The application of a node: it chooses the instances to join, and receives their decisions.
 
 use crate::InstanceId;
 use heardof_core::Pid;
 use heardof_core::process::Process;
 
-/// What the application answers when somebody speaks of an instance that does not run here.
+/// The application's answer when a message arrives for an instance that the node does not know.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Join<P: Process> {
     /// Take part in it.
@@ -14,26 +14,25 @@ pub enum Join<P: Process> {
         /// What this process proposes.
         input: P::Input,
     },
-    /// Not now. Messages are dropped; who sent them goes on without this process.
+    /// Not now. The messages are dropped, and their senders continue without this process.
     No,
-    /// It has finished here, and the node has forgotten it. An application must know the instances that have, or a late message would
-    /// start one again.
+    /// The instance has finished here, and the node has forgotten it. The application must track finished instances, or a late message
+    /// would start one again.
     Finished,
 }
 
 /// The application. Its panics are not caught.
 pub trait App<P: Process> {
-    /// Somebody speaks of an instance that is unknown here. Asked for each message until the answer is yes.
+    /// A message has arrived for an unknown instance. Called for each such message until the answer is [`Join::Yes`].
     fn join(&mut self, instance: InstanceId) -> Join<P>;
-    /// The outputs of an instance are there. `outputs` is a state of which only the output fields count: the own state, or, if `told_by`
-    /// names a process that had finished before, that one's. Called once for each instance; the node remembers the instance and
-    /// answers stragglers for a while.
+    /// An instance has decided. Only the output fields of `outputs` count. It is the local state, or that of the process `told_by`, which
+    /// finished earlier and forwarded it. Called once per instance; the node then remembers the instance for a while to answer stragglers.
     fn decided(&mut self, instance: InstanceId, outputs: &P, told_by: Option<Pid>);
-    /// An instance has halted without its outputs, so [`decided`](App::decided) is never called for it. It has [finished](Join::Finished) all
-    /// the same, and must not be joined or proposed again.
+    /// An instance has halted without its outputs, so [`decided`](App::decided) is never called for it. It has [finished](Join::Finished)
+    /// all the same, and must not be joined or proposed again.
     fn halted(&mut self, _instance: InstanceId) {}
-    /// With [`Config::votes`](crate::Config::votes): the instance enters `round` with this state once that is durable, and
-    /// [`Node::handle_durable`](crate::Node::handle_durable) says so.
+    /// With [`Config::votes`](crate::Config::votes): make this state durable, then call
+    /// [`Node::handle_durable`](crate::Node::handle_durable). Only then does the instance enter `round`.
     fn keep(&mut self, _instance: InstanceId, _round: u64, _state: &P) {}
 }
 
@@ -52,7 +51,7 @@ impl<P: Process, A: App<P> + ?Sized> App<P> for &mut A {
     }
 }
 
-/// The application that joins nothing and listens to nothing: for nodes whose instances are all proposed by hand.
+/// An application that joins no instance and ignores decisions, for nodes whose instances are all proposed explicitly.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoApp;
 

@@ -1,7 +1,7 @@
-//! What finished instances leave: enough to answer who comes late.
+//! The outputs of retired instances, stored to answer stragglers.
 //!
-//! A ring of the last ones, written in order. The place of an instance is free at once and still warm for the next, however many finished ones
-//! are remembered.
+//! A ring buffer holds the most recent ones. So an instance frees its place in the slab at once, and the next instance finds that memory in
+//! the cache, however many are remembered.
 
 use crate::InstanceId;
 use crate::decision::Decision;
@@ -11,7 +11,7 @@ use heardof_core::process::Process;
 #[derive(Debug)]
 struct Archived<P> {
     id: InstanceId,
-    /// The round before which it ended.
+    /// The round before which it retired.
     round: u64,
     /// The state that has its outputs.
     outputs: P,
@@ -33,8 +33,8 @@ impl<P: Process> Archive<P> {
         self.ring.len()
     }
 
-    /// Keeps an instance among the last `limit`, at least 1: its place, and which one is forgotten for it. Its outputs change places with
-    /// older ones, or are copied.
+    /// Adds an instance to the last `limit` (at least 1). Returns its position and the instance that it evicts, if any. `outputs` is
+    /// swapped with the evicted state, or cloned while the ring grows.
     #[inline]
     pub(crate) fn put(&mut self, limit: usize, id: InstanceId, round: u64, outputs: &mut P) -> (u32, Option<InstanceId>) {
         if self.ring.len() < limit {

@@ -1,20 +1,20 @@
-//! When a round may be left by the clock.
+//! Round deadlines and the adaptive time-out.
 //!
-//! A round has one deadline, fixed when it is entered: a trickle of messages never stretches it. The time-out adapts to the network by
-//! the one sign that it is too short: a message that comes late for a round that was left at its deadline. Then it grows by half,
-//! at most once a round and at most [`MAX_BACK_OFF`] times the configured one; without such a sign it goes back a 32nd part a round, for
-//! two processes that take turns in being a round ahead may give a sign only once in many rounds. Loss and crashes leave no such sign,
-//! and longer rounds would not help against them. An instance starts with the time-out that the ones before it needed ([`Pace`]), for
-//! most are too short to learn it themselves.
+//! A round's deadline is fixed when the round is entered, so a trickle of messages never extends it. The only evidence that the time-out is
+//! too short is a late message for a round that ended at its deadline. The time-out then grows by half, at most once per round and up to
+//! [`MAX_BACK_OFF`] times the configured value. Otherwise it shrinks by 1/32 per round. It shrinks so slowly because two processes that
+//! take turns being a round ahead may produce a late message only once in many rounds. Loss and crashes produce none, and longer rounds
+//! would not help against them. Most instances are too short to adapt, so each starts with the time-out that earlier ones needed
+//! ([`Pace`]).
 //!
-//! Signs alone do not end every race, so an instance that is not decided grows more patient with its rounds: [`patience`]. That is how
-//! Dwork, Lynch and Stockmeyer (Consensus in the presence of partial synchrony, J. ACM 1988) come by rounds that are long enough.
+//! Late messages do not reveal every race, so the minimum time-out of an undecided instance also grows with its round number: [`patience`].
+//! Dwork, Lynch and Stockmeyer (Consensus in the presence of partial synchrony, J. ACM 1988) get long enough rounds in the same way.
 
 use crate::Timing;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
 
-/// The time-out that instances start with: what the last ones needed. It grows at once and recovers slowly.
+/// The initial time-out of new instances, learned from recent ones. It grows at once and shrinks slowly.
 #[derive(Debug)]
 pub(crate) struct Pace(u64);
 
@@ -25,32 +25,32 @@ impl Pace {
     pub(crate) fn timeout(&self) -> u64 {
         self.0
     }
-    /// An instance has finished that had come to this time-out.
+    /// Takes into account the last time-out of a finished instance.
     pub(crate) fn learn(&mut self, timing: &Timing, timeout: u64) {
         self.0 = (self.0 - self.0 / 64).max(timeout).max(timing.round_timeout);
     }
 }
 
-/// How many times the configured time-out a round lasts at least.
+/// The minimum time-out of a round, in multiples of the configured one.
 #[inline]
 pub(crate) fn patience(round: u64) -> u64 {
     if round < 64 { 1 } else { 1 + round / 64 }
 }
 
-/// Nothing is to be done.
+/// The time of an event that is not scheduled.
 const NEVER: u64 = u64::MAX;
 
 #[derive(Debug)]
 pub(crate) struct RoundClock {
     timeout: u64,
     deadline: u64,
-    /// When to ask (again) for messages that a blocked round misses.
+    /// When a blocked round next requests its missing messages.
     ask_at: u64,
     /// When to follow a process that is one round ahead.
     follow_at: u64,
-    /// Bit k: the round k + 1 before this one was left at its deadline.
+    /// Bit k is set if round `current - (k + 1)` ended at its deadline.
     hurried: u64,
-    /// How often was asked in this round.
+    /// How often missing messages were requested in this round.
     asked: u8,
     too_short: bool,
     /// The clock has ended a round of this phase before enough processes were heard.
@@ -63,8 +63,8 @@ impl RoundClock {
         RoundClock { timeout, deadline: 0, ask_at: 0, follow_at: NEVER, hurried: 0, asked: 0, too_short: false, cut_short: false }
     }
 
-    /// A round is entered at `now`; the one before was left at its deadline or not. It lasts `patience` times the configured time-out at
-    /// least.
+    /// Starts a round at `now`. `by_deadline`: the previous round ended at its deadline. The time-out does not shrink below `patience`
+    /// times the configured one.
     #[inline]
     pub(crate) fn enter(&mut self, timing: &Timing, now: u64, by_deadline: bool, patience: u64) {
         let base = timing.round_timeout.saturating_mul(patience.clamp(1, MAX_BACK_OFF));
@@ -81,7 +81,7 @@ impl RoundClock {
         (self.ask_at, self.asked, self.follow_at) = (self.deadline, 0, NEVER);
     }
 
-    /// A message came for the round `behind` (at least 1) rounds before this one.
+    /// Notes a message that is `behind` rounds late (at least 1).
     #[inline]
     pub(crate) fn late(&mut self, behind: u64) {
         if behind <= 64 && self.hurried >> (behind - 1) & 1 == 1 {
@@ -89,7 +89,7 @@ impl RoundClock {
         }
     }
 
-    /// Somebody is one round ahead.
+    /// Starts the grace period: another process is one round ahead.
     pub(crate) fn ahead(&mut self, timing: &Timing, now: u64) {
         if self.follow_at == NEVER {
             self.follow_at = now.saturating_add(timing.grace);
@@ -114,7 +114,7 @@ impl RoundClock {
         self.follow_at != NEVER && now >= self.follow_at
     }
 
-    /// Whether missing messages are due to be asked for; if so, the next time is set, ever less often.
+    /// Whether it is time to request missing messages. If so, schedules the next request after a longer interval.
     pub(crate) fn asks(&mut self, timing: &Timing, now: u64) -> bool {
         let due = now >= self.ask_at;
         if due {
@@ -209,7 +209,7 @@ mod tests {
         assert_eq!(c.timeout(), 1000 * MAX_BACK_OFF);
     }
 
-    /// Two processes can step on each other's toes in one round of eight only, and hear each other in none: a simulation found them.
+    /// A simulation found two processes that never hear each other, and see a late message in only one round of eight.
     #[test]
     fn a_sign_in_every_eighth_round_is_enough_to_grow() {
         let mut c = clock();

@@ -9,33 +9,33 @@ use std::fmt;
 /// Durations, in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Timing {
-    /// How long a round waits for messages at first. Grows while messages come late (at most [`MAX_BACK_OFF`] times) and recovers.
+    /// The initial time-out of a round. It grows while messages arrive late, up to a factor of [`MAX_BACK_OFF`], and then shrinks again.
     ///
     /// [`MAX_BACK_OFF`]: crate::limits::MAX_BACK_OFF
     pub round_timeout: u64,
-    /// How long a process that sees somebody in the next round still waits for messages of its own. Over unordered links, leaving at
-    /// once would cut the heard-of sets of rounds in which everybody speaks to everybody. 0: leave at once. As long as the round
-    /// time-out: leave at the deadline only, as algorithms need that assume synchrony.
+    /// How long a process still waits for messages of its round after it sees another process in the next one. Over unordered links,
+    /// leaving at once would shrink the heard-of sets of all-to-all rounds. With 0 it leaves at once. With the round time-out it leaves
+    /// only at the deadline, which algorithms that assume synchrony need.
     pub grace: u64,
-    /// How long to wait at the start until every peer has said hello. 0: start at once.
+    /// How long to wait at the start for a hello from every peer. 0: start at once.
     pub gather: u64,
 }
 
 impl Timing {
-    /// A grace of a quarter of the time-out, and a second to gather.
+    /// Sets `grace` to a quarter of the time-out and `gather` to one second.
     pub fn with_round_timeout(round_timeout: u64) -> Timing {
         Timing { round_timeout, grace: round_timeout / 4, gather: 1_000_000_000 }
     }
 }
 
-/// What a node is told at its start.
+/// The configuration of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Config {
     /// The name of the cluster. Nodes of other clusters are ignored.
     pub cluster: String,
     /// The fingerprint of the algorithm (`heardof_core::trace::fingerprint`) and of whatever else must be equal everywhere.
     pub fingerprint: u64,
-    /// What this process says of itself when it says hello, for whoever refuses its frames. A node does not look at it.
+    /// A description of this process, sent in its hellos so that a peer can report why it refuses the frames. Opaque to the node.
     pub greeting: Vec<u8>,
     /// This process.
     pub me: Pid,
@@ -43,39 +43,41 @@ pub struct Config {
     pub n: usize,
     /// Durations.
     pub timing: Timing,
-    /// What coins are derived from. Different at each process, or the coins are not independent.
+    /// The seed of the coins. It must differ between processes, or their coins are not independent.
     pub seed: u64,
     /// Whether an instance whose outputs are all decided retires at the end of the phase. If not, it goes on until it halts.
     pub retire_when_decided: bool,
-    /// Whether to tell what a replay needs: [`Output::Record`](crate::Output::Record). Without it, and without `tell`, of an instance only the
-    /// application is told its decision.
+    /// Whether to emit [`Output::Record`](crate::Output::Record) for a replay. If this and `tell` are off, a decision is reported only to
+    /// the application.
     pub record: bool,
-    /// Whether to tell every round that is entered, every change of an output, and the end, as text and untyped values: for people to look at.
+    /// Whether to emit events for display, with untyped values: each round entered, each change of an output, and the end of an instance.
     pub tell: bool,
-    /// Whether a finished instance tells its decision to everybody who is not known to have finished, ever less often, until all are. For
-    /// processes that end with their instance. A node of many instances does without: whoever misses a decision asks.
+    /// Whether a helping or retired instance resends its decision, at growing intervals, until all processes are known to have finished.
+    /// For processes that exit after their one instance. A node with many instances does not need it: a process that misses a decision
+    /// asks.
     pub farewell: bool,
-    /// Whether a process that has all of its outputs tells them to those that come late, as [`Process::TRANSFERABLE`] allows. Where a claim
-    /// rests on whose outputs they are it must not: `heardof_core::ir::transfer::passes_on`.
+    /// Whether a process that has all its outputs forwards them to stragglers, if [`Process::TRANSFERABLE`] allows it. Must be off if a
+    /// property depends on which process computed the outputs: see `heardof_core::ir::transfer::passes_on`.
     ///
     /// [`Process::TRANSFERABLE`]: heardof_core::Process::TRANSFERABLE
     pub passes_on: bool,
-    /// Whether an instance waits before it enters a round until the driver says that the state is durable: [`Output::Persist`] tells the
-    /// state, [`Node::handle_durable`] says so.
+    /// Whether an instance waits before each round until its state is durable. The node emits the state as [`Output::Persist`], and the
+    /// driver confirms with [`Node::handle_durable`].
     ///
     /// [`Output::Persist`]: crate::Output::Persist
     /// [`Node::handle_durable`]: crate::Node::handle_durable
     pub park: bool,
-    /// Which rounds of a phase change what must not be forgotten, bit k for the k-th: the application [keeps](crate::App::keep) the state after
-    /// them, and before a further phase, and the instance waits for that; other rounds wait for nothing. 0: the application keeps nothing.
+    /// The rounds of a phase that change state which must survive a crash: bit k stands for round k. After these rounds, and before each
+    /// further phase, the instance waits until the application has [persisted](crate::App::keep) its state. Other rounds do not wait. 0:
+    /// the application persists nothing.
     ///
-    /// Right only for an algorithm whose other rounds change nothing that outlasts their phase, and for an application that
-    /// [resumes](crate::Node::handle_resume) its instances in a later phase than any in which they may have spoken.
+    /// This is safe only if the other rounds change nothing that outlasts their phase, and if the application
+    /// [resumes](crate::Node::handle_resume) each instance in a later phase than any in which it may have sent a message.
     pub votes: u8,
-    /// How long what is said to all in the last round of a phase may wait for something else to leave with, in nanoseconds; 0: it leaves at
-    /// once. For a leader that has always more to say: a frame less for each decision, which the others learn with the next proposal.
+    /// How long a broadcast of the last round of a phase may wait to share a frame with later messages, in nanoseconds; 0: it is sent at
+    /// once. A busy leader saves one frame per decision, because the others learn the decision with the next proposal.
     pub linger: u64,
-    /// How many instances may run at once. Further ones are refused.
+    /// How many instances may be live at once. Further ones are refused.
     pub max_instances: usize,
     /// How many finished instances are remembered to answer stragglers. The oldest are forgotten first; the application is asked about
     /// a forgotten one as about any unknown one, and has to know that it has finished.
@@ -83,8 +85,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// A process of a cluster, with a round time-out of 50 ms, that takes part in up to 65 536 instances until they are decided,
-    /// remembers as many, tells decisions only, and keeps nothing durable.
+    /// The defaults: a round time-out of 50 ms, up to 65 536 live instances that retire when decided, and as many finished ones. The node
+    /// reports only decisions and persists nothing.
     pub fn new(cluster: &str, fingerprint: u64, me: Pid, n: usize) -> Config {
         Config {
             cluster: cluster.to_string(),
@@ -106,7 +108,7 @@ impl Config {
             max_finished: 1 << 16,
         }
     }
-    /// For a process that runs one instance and ends: everything is told, to the driver and to the other processes.
+    /// For a process that runs one instance and exits: `record`, `tell` and `farewell` are on.
     pub fn single(cluster: &str, fingerprint: u64, me: Pid, n: usize) -> Config {
         Config { record: true, tell: true, farewell: true, ..Config::new(cluster, fingerprint, me, n) }
     }
@@ -117,56 +119,56 @@ impl Config {
 pub enum StartError {
     /// The number of processes is 0 or too large.
     Size {
-        /// What was asked for.
+        /// The configured number.
         found: usize,
     },
-    /// The own id is not one of the processes.
+    /// The id of this process is not below n.
     Outside {
-        /// The own id.
+        /// The id of this process.
         me: Pid,
         /// The number of processes.
         n: usize,
     },
-    /// A round would never wait.
+    /// The round time-out is 0.
     NoTimeout,
 }
 
 /// Why an instance does not start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ProposeError {
-    /// It runs here, or has finished.
+    /// It is already live or finished here.
     Known {
         /// Its number.
         instance: InstanceId,
     },
-    /// So many run already.
+    /// The limit of live instances is reached.
     TooMany {
-        /// The most that may run.
+        /// The limit.
         limit: usize,
     },
     /// `init`, `coordinator` or `faults` panicked.
     Panic {
-        /// With this message.
+        /// The panic message.
         what: String,
     },
 }
 
-/// Why an instance does not come back.
+/// Why an instance cannot be recovered.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum RecoverError {
-    /// It runs here, or has finished.
+    /// It is already live or finished here.
     Known {
         /// Its number.
         instance: InstanceId,
     },
-    /// Its record is no record of this algorithm.
+    /// Its record cannot be decoded for this algorithm.
     Malformed {
         /// Its number.
         instance: InstanceId,
         /// What is wrong with it.
         why: DecodeError,
     },
-    /// It would come back into a round that no process ever gets to.
+    /// Its record names a round that no process can reach.
     Round {
         /// Its number.
         instance: InstanceId,
@@ -177,7 +179,7 @@ pub enum RecoverError {
     Panic {
         /// Its number.
         instance: InstanceId,
-        /// With this message.
+        /// The panic message.
         what: String,
     },
 }
@@ -220,7 +222,7 @@ impl fmt::Display for StartError {
 impl std::error::Error for StartError {}
 
 impl Config {
-    /// Whether the parts fit.
+    /// Checks the number of processes, the id and the time-out.
     pub(crate) fn validate(&self) -> Result<(), StartError> {
         if self.n == 0 || self.n > MAX_PROCESSES {
             return Err(StartError::Size { found: self.n });

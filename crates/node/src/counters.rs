@@ -1,4 +1,4 @@
-//! What happened, counted by name.
+//! Named event counters.
 
 macro_rules! counters {
     ($($(#[doc = $doc:literal])* $name:ident,)*) => {
@@ -20,11 +20,11 @@ macro_rules! counters {
 }
 
 counters! {
-    /// Frames that were taken apart.
+    /// Frames accepted.
     frames_in,
-    /// Frames handed out.
+    /// Frames passed to the driver.
     frames_out,
-    /// Frames that are not frames: length, magic, checksum, sections.
+    /// Frames with an invalid length, magic number, checksum or section.
     frames_malformed,
     /// Frames of another version of the format.
     wrong_version,
@@ -32,23 +32,23 @@ counters! {
     wrong_cluster,
     /// Frames of another algorithm, or of another version of this one.
     wrong_fingerprint,
-    /// Frames of a process that is not one of the n, is this one, or is not whom the transport says.
+    /// Frames whose sender is not one of the n, is this process, or differs from the one that the transport reports.
     unknown_sender,
     /// Sections of an instance that the application does not join, each instance counted.
     unknown_instance,
     /// Sections of an instance that has finished and is forgotten.
     forgotten_instance,
-    /// Instances that the application would have joined if not so many ran already.
+    /// Instances not joined because the limit of live instances was reached.
     refused_instance,
     /// Instances started, here or by joining.
     started,
-    /// Instances that came back after a crash.
+    /// Instances recovered after a crash.
     recovered,
-    /// Of all these: decided by rounds or told.
+    /// Instances that decided, in their own rounds or by receiving the decision.
     decided,
-    /// Of them: stopped by an alarm.
+    /// Instances stopped by an alarm.
     stopped,
-    /// Messages that are not a value of the round's message type: lost messages.
+    /// Messages that cannot be decoded as the round's message type. They count as lost.
     messages_malformed,
     /// Messages of rounds already left.
     messages_late,
@@ -56,29 +56,29 @@ counters! {
     messages_duplicate,
     /// Messages that claim a round too far ahead.
     messages_too_far_ahead,
-    /// Early messages dropped because too many of their sender wait at their instance, or at all instances together.
+    /// Early messages dropped because their sender exceeded its quota, in one instance or in the whole node.
     early_dropped,
-    /// Outgoing messages dropped because too much waits for their destination, or one is longer than a frame.
+    /// Outgoing messages dropped because their send queue is full, or because they do not fit into a frame.
     lane_full,
     /// Rounds executed.
     rounds,
-    /// Of them: left at the deadline.
+    /// Rounds left at the deadline.
     rounds_by_deadline,
-    /// Of them: left to catch up.
+    /// Rounds left to catch up.
     rounds_by_catching_up,
-    /// Rounds left although `ready` said `Block`. Anything but 0 is a defect of the node.
+    /// Rounds left although `ready` returned `Block`. Anything but 0 is a bug in the node.
     left_below_ready,
-    /// Missing messages asked for.
+    /// Requests sent for missing messages.
     pulls_out,
     /// Missing messages sent again.
     pulls_answered,
-    /// Messages asked for that are no longer kept.
+    /// Requests for messages that are no longer stored.
     pulls_too_old,
     /// Decisions sent to stragglers and to processes not known to have finished.
     decisions_out,
-    /// Decisions received that are none.
+    /// Decisions received that cannot be decoded.
     decisions_malformed,
-    /// Decisions received that say nothing new.
+    /// Decisions received that were already known or cannot be adopted.
     decisions_known,
     /// Panics of the algorithm.
     panics,

@@ -1,17 +1,17 @@
 //! Messages of later phases, kept until their phase is entered. Those of the same phase are in their mailboxes already.
 //!
-//! Bounded for each sender, at each instance and at all of them together, so that nobody can fill the memory or push out what others sent.
-//! When a sender's share is full, the message of its farthest round goes: the nearest ones are needed first, and what is needed later can be
-//! asked for again.
+//! Each sender has a quota per instance and one for the whole node, so it can neither exhaust the memory nor evict other senders' messages.
+//! Above the quota, its message of the highest round is dropped: the nearest rounds are needed first, and later messages can be requested
+//! again.
 
 use crate::limits::{EARLY_BYTES, EARLY_BYTES_PER_SENDER, EARLY_PER_SENDER};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
 
-/// What a message takes besides its bytes, about.
+/// The approximate overhead of a stored message, in bytes.
 const AROUND: usize = 64;
 
-/// How much all instances of a node keep of each sender.
+/// The memory that each sender's early messages take in all instances of a node.
 #[derive(Debug)]
 pub(crate) struct Kept {
     /// In bytes, by sender.
@@ -20,7 +20,7 @@ pub(crate) struct Kept {
 }
 
 impl Kept {
-    /// Of n senders.
+    /// An empty account for n senders.
     pub(crate) fn new(n: usize) -> Kept {
         Kept { of: vec![0; n], share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER) }
     }
@@ -42,7 +42,8 @@ pub(crate) struct Early {
 }
 
 impl Early {
-    /// Keeps a message; how many were dropped for it, itself included. Of two of one sender and round the first is kept.
+    /// Stores a message. Returns how many messages were dropped, possibly including this one. A second message of the same sender and round
+    /// is ignored.
     pub(crate) fn insert(&mut self, from: Pid, round: u64, payload: &[u8], kept: &mut Kept) -> u64 {
         let share = self.shares.entry(from).or_default();
         share.entry(round).or_insert_with(|| {
@@ -54,7 +55,7 @@ impl Early {
             || kept.of[from.index()] > kept.share
             || share.values().map(Vec::len).sum::<usize>() > EARLY_BYTES_PER_SENDER
         {
-            // A share that is empty is not too full, and other instances keep what is theirs.
+            // Stop when this instance has nothing left to drop: messages of other instances are never evicted.
             let Some((_, payload)) = share.pop_last() else { break };
             kept.give_back(from, &payload);
             dropped += 1;
@@ -75,14 +76,14 @@ impl Early {
         taken
     }
 
-    /// Nobody needs them any more.
+    /// Drops all messages and releases their quota.
     pub(crate) fn drop_all(self, kept: &mut Kept) {
         for (from, share) in self.shares {
             share.values().for_each(|payload| kept.give_back(from, payload));
         }
     }
 
-    /// The senders and rounds of what is kept.
+    /// The sender and round of each stored message.
     pub(crate) fn senders(&self) -> impl Iterator<Item = (Pid, u64)> {
         self.shares.iter().flat_map(|(from, share)| share.keys().map(|round| (*from, *round)))
     }

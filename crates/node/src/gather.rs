@@ -5,9 +5,9 @@ use heardof_core::Pid;
 
 #[derive(Debug)]
 pub(crate) struct Gathering {
-    /// Whom a valid frame came from.
+    /// For each process, whether a valid frame has arrived from it.
     present: Vec<bool>,
-    /// It has not ended.
+    /// The node is still waiting.
     lasts: bool,
     until: u64,
     hello_at: u64,
@@ -17,7 +17,7 @@ pub(crate) struct Gathering {
 impl Gathering {
     pub(crate) fn new(me: Pid, n: usize) -> Gathering {
         let present = Pid::all(n).map(|p| p == me).collect();
-        // Until it is started there is no time to wait for.
+        // No timer is due before `start`.
         Gathering { present, lasts: true, until: u64::MAX, hello_at: u64::MAX, hello_every: 0 }
     }
 
@@ -45,7 +45,7 @@ impl Gathering {
         if self.until > now { self.until.min(self.hello_at) } else { self.hello_at }
     }
 
-    /// Whether hellos are due; the next ones are set.
+    /// Whether hellos are due. If so, schedules the next ones.
     pub(crate) fn says_hello(&mut self, now: u64) -> bool {
         let due = self.lasts && self.hello_every > 0 && (now >= self.hello_at || self.everybody());
         if due {
@@ -54,7 +54,7 @@ impl Gathering {
         due
     }
 
-    /// Whether it ends now. Before [`start`](Gathering::start) it does not.
+    /// Whether the wait ends now. It never ends before [`start`](Gathering::start).
     pub(crate) fn ends(&mut self, now: u64, others_have_started: bool, alone: bool) -> bool {
         let over = now >= self.until && (self.heard_anybody() || alone);
         let ends = self.lasts && self.hello_every > 0 && (self.everybody() || others_have_started || over);

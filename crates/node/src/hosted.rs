@@ -1,6 +1,7 @@
-//! A node with its application, whatever the algorithm: what drivers and simulators turn.
+//! A node and its application behind an algorithm-independent interface, for drivers and simulators.
 //!
-//! [`Node`] is compiled for each algorithm. What surrounds it, sockets, disks, virtual networks, need not be: it sees an [`Engine`].
+//! [`Node`] is compiled once per algorithm. The code for sockets, disks and virtual networks uses an [`Engine`], so it is compiled only
+//! once.
 
 use crate::{App, Counters, InstanceId, Node, Output};
 use heardof_core::Pid;
@@ -15,7 +16,7 @@ pub struct Hosted<P: Process, A> {
     pub app: A,
 }
 
-/// The part of a [`Node`] that speaks of no algorithm.
+/// The methods of a [`Node`] that do not depend on the algorithm.
 pub trait Engine {
     /// See [`Node::handle_start`].
     fn handle_start(&mut self, now: u64);

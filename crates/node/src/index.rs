@@ -1,14 +1,13 @@
-//! From the number of an instance to its place.
+//! Maps the number of an instance to its place.
 //!
-//! Numbers of live instances mostly lie close together: a log counts them up. So the table is direct-mapped, number modulo size, and
-//! consecutive numbers are next to each other in memory. Where two numbers meet, the second goes to an ordered map: numbers chosen to
-//! collide cost a logarithm, not a chain. The table has at least twice as many places as there are instances, rounded up to a power of
-//! two, and the map has no more entries than there are instances.
+//! Live instances mostly have consecutive numbers, as in a log. So the table is direct-mapped (number modulo size), and consecutive numbers
+//! are adjacent in memory. On a collision the second number goes to an ordered map, so numbers chosen to collide cost only logarithmic
+//! time. The size of the table is a power of two, at least twice the number of instances. The map has at most one entry per instance.
 
 use crate::injected_bug::{Bug, injected};
 use std::collections::BTreeMap;
 
-/// No instance is here.
+/// Marks an empty cell.
 const NONE: u32 = u32::MAX;
 const SMALLEST: usize = 16;
 
@@ -38,7 +37,7 @@ impl Index {
         if self.met.is_empty() { None } else { self.met.get(&id).copied() }
     }
 
-    /// `id`, which is there, has another place now.
+    /// Changes the place of `id`, which must be in the index.
     #[inline]
     pub(crate) fn change(&mut self, id: u64, place: u32) {
         let cell = self.cell(id);
@@ -49,7 +48,7 @@ impl Index {
         }
     }
 
-    /// `id` must not be there.
+    /// Adds `id`, which must not be in the index.
     pub(crate) fn insert(&mut self, id: u64, place: u32) {
         self.len += 1;
         if 2 * self.len > self.table.len() {
@@ -95,7 +94,7 @@ mod tests {
         fn it_is_a_map(steps in proptest::collection::vec((any::<bool>(), 0u64..40, 0u64..4), 0..400)) {
             let (mut index, mut twin) = (Index::new(), BTreeMap::new());
             for (k, (add, low, high)) in steps.into_iter().enumerate() {
-                // Few low bits and few high ones: they meet in tables of every size.
+                // Few low bits and few high ones, so the numbers collide in tables of every size.
                 let id = high << 60 | high << 20 | low;
                 if add && !twin.contains_key(&id) {
                     index.insert(id, k as u32);

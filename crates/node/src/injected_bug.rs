@@ -1,4 +1,4 @@
-//! Bugs to inject: mistakes that somebody could make here, and that a simulation has to find (`crates/canaries`).
+//! Plausible bugs that can be injected into the node, and that the simulation has to find (`crates/canaries`).
 
 use heardof_core::{Mailbox, Pid};
 
@@ -73,7 +73,7 @@ heardof_core::bugs! {
     FlipIsTorn "flip-is-torn",
 }
 
-/// To whom a message of `from` is credited.
+/// The sender under which a message of `from` enters the mailbox.
 #[inline(always)]
 pub(crate) fn credited<M>(from: Pid, mailbox: &Mailbox<M>, n: usize) -> Pid {
     if injected(Bug::DuplicateCounts) && mailbox.has_heard(from) {

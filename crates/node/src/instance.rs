@@ -40,7 +40,7 @@ use heardof_core::{Context, Datum, Phase, Pid};
 use life::{Awaits, Life};
 use std::collections::VecDeque;
 
-/// The time and what is shared, for the length of one event.
+/// The current time and the node's shared data, borrowed for one event.
 pub(crate) struct Turn<'a, P: Process> {
     pub(crate) now: u64,
     pub(crate) shared: &'a mut Shared,
@@ -48,23 +48,23 @@ pub(crate) struct Turn<'a, P: Process> {
     pub(crate) app: &'a mut dyn App<P>,
 }
 
-/// What few instances need.
+/// Rarely used data of an instance.
 pub(crate) struct Extra<P: Process> {
     early: Early,
-    /// For each process one more than the highest round it was seen in; 0: not seen. Empty: nobody asked.
+    /// For each process, one more than the highest round it was seen in; 0: not seen. Empty until this is needed.
     reached: Vec<u64>,
-    /// What was sent in the last rounds that may block.
+    /// The messages sent in the most recent rounds that may block.
     pub(crate) history: VecDeque<(u64, Encoded)>,
     requests: VecDeque<P::Request>,
-    /// What is told when the round that follows is entered: nobody is told what may yet be forgotten.
+    /// Output changes held back until the next round is entered, so that nothing is reported before it is durable.
     changed: Vec<Output>,
-    /// A state that another process had decided in.
+    /// The state of another process whose decision this instance has adopted.
     told: Option<P>,
-    /// What others say that they have decided, where some may lie.
+    /// The decisions that other processes claim, if some may lie.
     claims: Vec<(Pid, Vec<(&'static str, Datum)>)>,
-    /// Who was not heard in the round that was left at its deadline before the instance was parked.
+    /// The processes not heard in the last round before the instance was parked, if that round ended at its deadline.
     unheard: Vec<Pid>,
-    /// The processes known to have retired; empty: none, or nobody wants to know.
+    /// The processes known to have finished. Empty if there are none, or if `Config::farewell` is off.
     finished: Vec<bool>,
     remind_at: u64,
     remind_every: u64,
@@ -91,15 +91,15 @@ impl<P: Process> Default for Extra<P> {
 pub(crate) struct Instance<P: Process> {
     id: InstanceId,
     round: u64,
-    /// A round that somebody trustworthy has reached.
+    /// A round that at least one honest process has reached.
     lead: u64,
     state: P,
-    /// What `init` and `send` saw, `ready` and `update` will: one coin and one request a round.
+    /// `init`, `send`, `ready` and `update` see the same context in a round: one coin and one request.
     ctx: ContextOf<P>,
     boxes: Boxes<P>,
     clock: RoundClock,
     extra: Option<Box<Extra<P>>>,
-    /// How many processes may lie: a claim to be ahead needs one witness more.
+    /// How many processes may lie. The instance catches up only if more than this many claim to be ahead.
     faulty: u16,
     /// The round within its phase.
     k: u8,
@@ -117,13 +117,13 @@ pub(crate) struct Initial<P: Process> {
 fn witnesses<P: Process>(parameters: &P::Parameters, n: usize) -> u16 {
     match P::faults(parameters) {
         Faults::Benign => 0,
-        // More than all is all.
+        // At most all n processes can lie.
         Faults::Value { at_most } | Faults::Byzantine { at_most } => at_most.min(n) as u16,
     }
 }
 
 impl<P: Process> Initial<P> {
-    /// What the algorithm makes of parameters and input.
+    /// Calls the algorithm's `coordinator`, `faults` and `init`.
     #[inline]
     pub(crate) fn of(id: InstanceId, shared: &mut Shared, parameters: P::Parameters, input: P::Input) -> Self {
         let Config { me, n, .. } = shared.config;
@@ -156,7 +156,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// The same in the place of one that is over.
+    /// Like `new`, but reuses the memory of a finished instance.
     #[inline]
     pub(crate) fn renew(&mut self, id: InstanceId, shared: &Shared, Initial { state, ctx, faulty }: Initial<P>) {
         (self.id, self.round, self.lead) = (id, 0, 0);
@@ -165,7 +165,7 @@ impl<P: Process> Instance<P> {
         (self.k, self.life) = (0, Life::Running(Awaits::Peers));
     }
 
-    /// Its place is free: nobody looks at it any more.
+    /// Releases the instance's buffers when its place is freed.
     pub(crate) fn free(&mut self, shared: &mut Shared, pools: &mut Pools<P>) {
         if let Life::Helping(_) = self.life {
             self.give_back(pools);
@@ -184,7 +184,7 @@ impl<P: Process> Instance<P> {
         matches!(self.life, Life::Helping(_)) && self.lead <= self.round - u64::from(self.k)
     }
 
-    /// Others are believed to be in this round.
+    /// Assumes that other processes have reached `round`, so that the instance catches up.
     pub(crate) fn follow(&mut self, round: u64) {
         self.lead = self.lead.max(round);
     }
@@ -211,7 +211,7 @@ impl<P: Process> Instance<P> {
         self.clock.timeout()
     }
 
-    /// Queues what the application asks for; false if too much waits.
+    /// Queues a request of the application. Returns false if the queue is full.
     pub(crate) fn request(&mut self, request: P::Request) -> bool {
         let requests = &mut self.extra.get_or_insert_default().requests;
         let room = requests.len() < MAX_REQUESTS;
@@ -221,7 +221,7 @@ impl<P: Process> Instance<P> {
         room
     }
 
-    /// The node has its peers.
+    /// Enters the first round, once the node has found its peers.
     pub(crate) fn start(&mut self, turn: &mut Turn<'_, P>) {
         let asked = match self.life.awaits() {
             Some(Awaits::Peers) => self.next(turn, false),
@@ -232,7 +232,7 @@ impl<P: Process> Instance<P> {
         self.run(turn, asked);
     }
 
-    /// The state with which it enters `round` is durable; false if it does not wait for that.
+    /// Enters `round`, whose state is now durable. Returns false if the instance was not waiting for that.
     pub(crate) fn durable(&mut self, turn: &mut Turn<'_, P>, round: u64) -> bool {
         let waited = self.life.awaits() == Some(Awaits::Disk) && self.round == round;
         if waited {
@@ -285,7 +285,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Asks for the messages that this round misses.
+    /// Requests the missing messages of this round.
     fn pull(&mut self, turn: &mut Turn<'_, P>) {
         P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, calls::Miss(turn.shared));
         for k in 0..turn.shared.unheard.len() {
@@ -293,7 +293,7 @@ impl<P: Process> Instance<P> {
             turn.shared.send(turn.shared.unheard[k], SectionKind::Pull, self.id, self.round, &[]);
         }
         if self.faulty > 0 {
-            // Whoever is missing may have finished, and what it says of the decision takes more than one to be believed.
+            // The missing processes may have finished. One process's word for the decision is not enough, so ask the others too.
             for q in turn.shared.others() {
                 if !turn.shared.unheard.contains(&q) {
                     turn.shared.send(q, SectionKind::Ask, self.id, self.round, &[]);
@@ -302,7 +302,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Mailboxes of rounds to come have content if the instance ends in the middle of a phase.
+    /// Returns all mailboxes to the pools. Those of later rounds may hold messages if the instance finishes in the middle of a phase.
     #[cold]
     #[inline(never)]
     fn give_back(&mut self, pools: &mut Pools<P>) {
@@ -323,7 +323,7 @@ impl<P: Process> Instance<P> {
         turn.shared.emit(self.id, Output::Alarm(alarm));
     }
 
-    /// It takes no further part, and says nothing more.
+    /// Stops the instance: it runs no more rounds and sends nothing.
     #[cold]
     #[inline(never)]
     pub(crate) fn abandon(&mut self, turn: &mut Turn<'_, P>) {

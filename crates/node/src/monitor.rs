@@ -1,11 +1,11 @@
-//! What one process sees of communication predicates.
+//! Monitors the communication predicates from the view of one process.
 //!
-//! A predicate speaks of whom everybody hears, and a process knows whom it heard itself. So it asks twice: as if the others had heard the same
-//! processes, and as if they had heard all. What holds in neither case does not hold.
+//! A predicate depends on all heard-of sets, but a process knows only its own. So it evaluates the predicate twice: as if the others had
+//! heard the same processes, and as if they had heard all. The predicate counts as violated if it is false in both cases.
 //!
-//! * A **safety** predicate that is assumed of the network and does not hold is an alarm: nothing is promised any more.
-//! * A predicate of **good phases** that does not hold for many rounds tells why there is no decision: "the last 12 rounds did not satisfy
-//!   `coordinator_is_heard`".
+//! * If an assumed **safety** predicate is violated, that is an alarm: the algorithm's guarantees no longer apply.
+//! * If a predicate of **good phases** is violated for many rounds, that explains why there is no decision: "the last 12 rounds that
+//!   `coordinator_is_heard` applies to did not satisfy it".
 
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Speaks, SpecKind};
@@ -20,24 +20,24 @@ pub struct Monitor<P: Specified> {
     n: usize,
     parameters: P::Parameters,
     watched: Vec<(Spec<P>, Seen)>,
-    /// Whom this process has heard in all rounds so far.
+    /// The processes that this one has heard in every round so far.
     kernel: Set<Pid>,
-    /// The round before, as seen in both cases.
+    /// The heard-of sets of the previous round, for both cases.
     before: Option<[HeardOf<P>; 2]>,
 }
 
-/// How a predicate has fared.
+/// Statistics of one predicate.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Seen {
     /// Its name.
     pub predicate: &'static str,
-    /// Whether safety rests on it.
+    /// Whether it is a safety predicate.
     pub is_safety: bool,
-    /// In how many rounds it was looked at.
+    /// In how many rounds it was evaluated.
     pub rounds: u64,
     /// In how many of them it did not hold.
     pub broken: u64,
-    /// In how many of the last ones, one after the other.
+    /// In how many of the most recent ones in a row it did not hold.
     pub lately: u64,
 }
 
@@ -62,7 +62,7 @@ impl<P: Specified> fmt::Debug for Monitor<P> {
 }
 
 impl<P: Specified> Monitor<P> {
-    /// Before the first round of an instance.
+    /// A monitor for an instance that has not run a round yet.
     pub fn new(me: Pid, n: usize, parameters: P::Parameters) -> Monitor<P> {
         let watched = P::specs().into_iter().filter_map(|spec| {
             let is_safety = match spec.kind {
@@ -70,7 +70,7 @@ impl<P: Specified> Monitor<P> {
                 SpecKind::Liveness { .. } => false,
                 _ => return None,
             };
-            // Of the states of the others it knows nothing.
+            // A process does not know the others' states, so skip predicates that read states.
             let speaks = matches!(spec.run.speaks(), Speaks::Heard | Speaks::HeardTwice);
             let seen = Seen { predicate: spec.name, is_safety, rounds: 0, broken: 0, lately: 0 };
             speaks.then_some((spec, seen))
@@ -78,7 +78,7 @@ impl<P: Specified> Monitor<P> {
         Monitor { me, n, parameters, watched: watched.collect(), kernel: Pid::all(n).collect(), before: None }
     }
 
-    /// A round is over, in which this process heard these; the safety predicates that did not hold.
+    /// Notes a completed round and this process's heard-of set in it. Returns the violated safety predicates.
     pub fn round(&mut self, round: usize, heard: Set<Pid>, coin: bool) -> Vec<&'static str> {
         let all: Set<Pid> = Pid::all(self.n).collect();
         let now = [heard.clone(), all.clone()].map(|others| {
@@ -118,7 +118,7 @@ impl<P: Specified> Monitor<P> {
         broken
     }
 
-    /// All predicates that it can look at.
+    /// The statistics of all predicates that the monitor can evaluate.
     pub fn seen(&self) -> impl Iterator<Item = &Seen> {
         self.watched.iter().map(|(_, seen)| seen)
     }

@@ -27,7 +27,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// A process of a cluster that runs instances of the algorithm `P`.
 ///
-/// Times are nanoseconds of a monotonic clock with any origin. See the [crate] for the order in which a driver calls what.
+/// Times are nanoseconds of a monotonic clock with any origin. See the [crate] for the order of a driver's calls.
 ///
 /// ```
 /// use heardof_algorithms::OneThirdRule;
@@ -58,22 +58,22 @@ pub struct Node<P: Process> {
     pools: Pools<P>,
     wheel: Wheel,
     fired: Vec<u32>,
-    /// Instances that are over and still need their places, the oldest first: those that say farewell, and stopped ones.
+    /// Finished instances that still need their places, oldest first: helping ones, stopped ones, and retired ones that send farewells.
     finished: VecDeque<u32>,
-    /// The others.
+    /// The other retired instances.
     archive: Archive<P>,
-    /// How many instances have not finished.
+    /// The number of live instances.
     live: usize,
     /// Instances that wait for peers.
     waiting: Vec<u32>,
-    /// The place of the instance whose code runs, as the index has it.
+    /// The index entry of the instance whose code is executing.
     current: u32,
-    /// What the algorithm said when it panicked before there was an instance.
+    /// The message of a panic that occurred while an instance was being created.
     init_panic: Option<String>,
     header: Header,
     opening: Opening,
     gathering: Gathering,
-    /// When what lingers is to leave at the latest.
+    /// The deadline for sending lingering messages.
     linger_until: u64,
     now: u64,
 }
@@ -81,13 +81,13 @@ pub struct Node<P: Process> {
 /// How an instance begins.
 enum Start {
     First,
-    /// In its first round, and goes on to this one without waiting.
+    /// In round 0, and then it catches up to this round.
     Behind(u64),
     /// In this round.
     In(u64),
 }
 
-/// Marks the places of finished instances in the index: these are in the archive.
+/// Marks an index entry as a position in the archive.
 const ARCHIVED: u32 = 1 << 31;
 
 impl<P: Process> std::fmt::Debug for Node<P> {
@@ -122,15 +122,16 @@ impl<P: Process> Node<P> {
         })
     }
 
-    /// Says hello to everybody, and lets instances enter their first round when everybody has, when somebody already speaks of a round,
-    /// or when [`gather`](crate::Timing::gather) has passed and somebody was heard. A process that hears nobody does not start.
+    /// Sends a hello to every peer. Instances enter their first round when all peers were heard, when a peer has already started, or when
+    /// [`gather`](crate::Timing::gather) has passed and at least one peer was heard. Unless `gather` is 0, a process that hears none of its
+    /// peers does not start.
     pub fn handle_start(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
         self.gathering.start(now, &self.shared.config.timing);
         self.gather(now, false, app);
     }
 
-    /// The application starts an instance. What it sends is there to be taken at once, unless the node still gathers peers.
+    /// Starts an instance for the application. Its first messages can be polled at once, unless the node is still waiting for peers.
     pub fn handle_propose(
         &mut self,
         now: u64,
@@ -180,8 +181,8 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// A frame came in. `from` is whom the transport says it is from. Never panics on any bytes, and does at most
-    /// [`MAX_MESSAGES_PER_FRAME`](crate::limits::MAX_MESSAGES_PER_FRAME) times what one message can make an instance do.
+    /// Handles a frame. `from` is its sender according to the transport. No bytes cause a panic, and the work is at most that of
+    /// [`MAX_MESSAGES_PER_FRAME`](crate::limits::MAX_MESSAGES_PER_FRAME) messages.
     pub fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8], app: &mut dyn App<P>) {
         self.begin(now);
         let counters = &mut self.shared.counters;
@@ -206,14 +207,14 @@ impl<P: Process> Node<P> {
         if self.gathering.lasts() {
             self.gather(now, !sections.is_empty(), app);
         } else if sections.is_empty() {
-            // It gathers peers, and this process, which has nothing to say perhaps, is one.
+            // The sender is waiting for its peers. Answer, because this process may have nothing else to send.
             self.shared.send(sender, SectionKind::Here, 0, 0, &[]);
         }
-        // What is left of a section that speaks of many instances.
+        // A section for several instances, and how many of them are done.
         let mut run: Option<(Section<'_>, u16)> = None;
         self.guarded(now, app, |node, app| {
             if let Some((section, done)) = &mut run {
-                // Counted before: a panic must not bring the same message again.
+                // Count first, so that the message is not delivered again after a panic.
                 while *done < section.count {
                     *done += 1;
                     node.section(now, sender, section.instance + u64::from(*done - 1), section, app);
@@ -230,7 +231,7 @@ impl<P: Process> Node<P> {
         });
     }
 
-    /// The time that [`poll_timer`](Node::poll_timer) named has come. Calling it early does no harm.
+    /// Fires the due timers. Call it at the time that [`poll_timer`](Node::poll_timer) returned; an early call does no harm.
     pub fn handle_timer(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
         if now >= self.linger_until {
@@ -248,7 +249,7 @@ impl<P: Process> Node<P> {
                 if injected(Bug::TimerReused) && node.instances.get(*place).due(now) > now {
                     return true;
                 }
-                // It may be early: the timer of a place is not set back. Then nothing happens, and it is set again.
+                // A timer is never postponed, so it may fire early. Then it is just set again.
                 node.event(now, *place, app, |instance, turn| instance.timer(turn));
                 !injected(Bug::OneTimer)
             });
@@ -257,14 +258,15 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// The application asks an instance for something; it is offered to the algorithm in a round to come. False: too much waits
-    /// already, or the instance does not run.
+    /// Queues a request of the application, which the algorithm sees in a later round. Returns false if the queue is full or the instance
+    /// is not live.
     pub fn handle_request(&mut self, instance: InstanceId, request: P::Request) -> bool {
         let found = self.place_of(instance).map(|place| self.instances.get_mut(place));
         found.filter(|instance| instance.status() == Status::Running).is_some_and(|instance| instance.request(request))
     }
 
-    /// The record of [`Output::Persist`] is durable: the instance enters that round. False: it does not wait for this.
+    /// Confirms that the record of [`Output::Persist`] is durable, so the instance enters `round`. Returns false if it was not waiting for
+    /// that.
     pub fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
         self.begin(now);
         let (mut todo, mut waited) = (self.place_of(instance), false);
@@ -276,26 +278,25 @@ impl<P: Process> Node<P> {
         waited
     }
 
-    /// The application has learned elsewhere what came of an instance, and needs it no more. One that has not decided ends, for it would take the place of
-    /// others, and may never hear of a decision that everybody else has forgotten.
+    /// Stops and forgets an undecided instance whose result the application has learned elsewhere. It would otherwise occupy a place,
+    /// perhaps for ever if all other processes have forgotten the decision.
     pub fn handle_abandon(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) {
         self.begin(now);
         let Some(place) = self.place_of(instance).filter(|place| self.instances.get(*place).is_undecided()) else { return };
         self.waiting.retain(|waits| *waits != place);
         self.event(now, place, app, |instance, turn| instance.abandon(turn));
-        // Nor does anybody else: it can say nothing.
+        // A stopped instance cannot answer stragglers, so it is not worth remembering.
         if self.finished.pop_back_if(|last| *last == place).is_some() {
             self.forget(place);
         }
     }
 
-    /// What the node has to tell, and the instance it speaks of. To be taken until `None` after every `handle_*`, or after a batch of
-    /// them.
+    /// The next output and its instance. Call this until it returns `None` after every `handle_*`, or after a batch of them.
     pub fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
         self.shared.outputs.pop_front()
     }
 
-    /// Writes the next frame to send into `frame`, whatever was in it, and says to whom.
+    /// Overwrites `frame` with the next frame to send, and returns its destination.
     ///
     /// # Panics
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
@@ -319,20 +320,20 @@ impl<P: Process> Node<P> {
         (at != u64::MAX).then_some(at)
     }
 
-    /// What [lingers](Config::linger) leaves with the next poll.
+    /// Releases the [lingering](Config::linger) messages for the next poll.
     pub fn hurry(&mut self) {
         self.shared.send_queues.hurry();
         self.linger_until = u64::MAX;
     }
 
-    /// Something happens at `now`.
+    /// Begins an event: sets the time and renews the budget for catching up.
     #[inline]
     fn begin(&mut self, now: u64) {
         self.now = now;
         self.shared.rounds_to_share = ROUNDS_TO_SHARE;
     }
 
-    /// Sends hellos that are due; starts what waits when it is time.
+    /// Sends the hellos that are due, and starts the waiting instances when the wait for peers ends.
     fn gather(&mut self, now: u64, others_have_started: bool, app: &mut dyn App<P>) {
         if self.gathering.says_hello(now) {
             self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
@@ -365,7 +366,7 @@ impl<P: Process> Node<P> {
         place
     }
 
-    /// It enters its first round, now or when the node has gathered peers.
+    /// Lets an instance enter its first round, now or when the node has found its peers.
     fn start(&mut self, now: u64, place: u32, app: &mut dyn App<P>) -> bool {
         if self.gathering.lasts() {
             self.waiting.push(place);
@@ -375,7 +376,7 @@ impl<P: Process> Node<P> {
         true
     }
 
-    /// A section of `instance`, which may be one of many that it speaks of.
+    /// Passes a section to `instance`, which may be one of several that the section covers.
     #[inline(always)]
     fn section(&mut self, now: u64, from: Pid, instance: InstanceId, section: &Section<'_>, app: &mut dyn App<P>) {
         let place = match self.index.get(instance) {
@@ -400,7 +401,7 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// Asks the application about an unknown instance; its place, if it takes part.
+    /// Asks the application whether to join an unknown instance. Returns its place if it was started.
     fn join(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) -> Option<u32> {
         let (parameters, input) = match app.join(instance) {
             Join::Yes { parameters, input } => (parameters, input),
@@ -430,7 +431,8 @@ impl<P: Process> Node<P> {
         self.place_of(instance)
     }
 
-    /// Something happens to the instance at `place`, or was, and nothing more can. Afterwards its timer is set, or it is among the finished.
+    /// Applies an event to the instance at `place`, which may have been freed. Then sets its timer, and calls `finish` if it has just
+    /// finished.
     #[inline(always)]
     fn event(&mut self, now: u64, place: u32, app: &mut dyn App<P>, happens: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>)) {
         let instance = self.instances.get_mut(place);
@@ -442,7 +444,7 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// An instance is finished: it is remembered for a while.
+    /// Moves an instance that has just finished to the archive or to `finished`, and forgets the oldest beyond the limit.
     fn finish(&mut self, place: u32) {
         let instance = self.instances.get_mut(place);
         self.live -= 1;
@@ -466,7 +468,7 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// Forgets an instance that is over.
+    /// Forgets a finished instance.
     fn forget(&mut self, place: u32) {
         let instance = self.instances.get_mut(place);
         self.index.remove(instance.id());
@@ -474,10 +476,10 @@ impl<P: Process> Node<P> {
         self.instances.give_back(place);
     }
 
-    /// Takes steps until there is none left. A panic of the algorithm stops the instance it belongs to, and the next step follows;
-    /// any other goes on.
+    /// Calls `step` until it returns false. A panic of the algorithm stops only its instance, and the steps continue. Other panics
+    /// propagate.
     fn guarded(&mut self, now: u64, app: &mut dyn App<P>, mut step: impl FnMut(&mut Self, &mut dyn App<P>) -> bool) {
-        // An instance whose code panicked is stopped, not looked at again; what instances share is whole whenever their code runs.
+        // Unwind safety: an instance that panicked is stopped, and the shared data is consistent whenever the algorithm's code runs.
         while let Err(panic) = catch_unwind(AssertUnwindSafe(|| while step(self, app) {})) {
             self.panicked(now, app, panic);
         }
@@ -505,7 +507,7 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// The place of an instance that has one.
+    /// The place of an instance that is known and not archived.
     #[inline]
     fn place_of(&self, instance: InstanceId) -> Option<u32> {
         self.index.get(instance).filter(|place| place & ARCHIVED == 0)
@@ -523,15 +525,15 @@ impl<P: Process> Node<P> {
     pub fn status(&self, instance: InstanceId) -> Option<Status> {
         self.find(instance).map(Instance::status).or(self.archived(instance).map(|_| Status::Retired))
     }
-    /// The round an instance is in, or was when it ended.
+    /// The current round of an instance, or its last one.
     pub fn round(&self, instance: InstanceId) -> Option<u64> {
         self.find(instance).map(Instance::round).or(self.archived(instance).map(|decision| decision.round))
     }
-    /// The local state of an instance; of a finished one that was told the decision, the state of who told it.
+    /// The local state of an instance. For a retired instance that adopted a decision, this may be the state of the process that sent it.
     pub fn state(&self, instance: InstanceId) -> Option<&P> {
         self.find(instance).map(Instance::state).or(self.archived(instance).map(|decision| decision.outputs))
     }
-    /// How many instances run.
+    /// How many instances are live.
     pub fn live(&self) -> usize {
         self.live
     }
@@ -539,8 +541,7 @@ impl<P: Process> Node<P> {
     pub fn remembered(&self) -> usize {
         self.finished.len() + self.archive.len()
     }
-    /// How many bytes of messages of later phases its instances keep together: at most [`EARLY_BYTES`](crate::limits::EARLY_BYTES), or
-    /// what that limit says of many processes.
+    /// The bytes of messages of later phases that all instances store. See [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit.
     pub fn early_bytes(&self) -> usize {
         self.shared.early.total()
     }
@@ -552,16 +553,15 @@ impl<P: Process> Node<P> {
     pub fn heard_anybody(&self) -> bool {
         self.gathering.heard_anybody()
     }
-    /// Whether this process has retired from an instance and all others are known to have, by their farewells.
+    /// Whether the instance is helping or retired here, and all other processes have announced that they have finished.
     pub fn all_finished(&self, instance: InstanceId) -> bool {
         self.find(instance).is_some_and(|instance| instance.status() == Status::Retired && instance.unfinished().next().is_none())
     }
-    /// The other processes not known to have finished an instance. Known is what farewells said: see
-    /// [`Config::farewell`](crate::Config::farewell).
+    /// The other processes that have not announced that they have finished an instance: see [`Config::farewell`](crate::Config::farewell).
     pub fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
         self.find(instance).map(|instance| instance.unfinished().collect()).unwrap_or_default()
     }
-    /// What happened so far.
+    /// The event counters.
     pub fn counters(&self) -> &Counters {
         &self.shared.counters
     }

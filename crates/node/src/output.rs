@@ -1,11 +1,11 @@
-//! What a node has to tell.
+//! The events that a node reports to its driver.
 
 use heardof_core::trace::Record;
 use heardof_core::{Datum, Pid};
 use std::fmt;
 
-/// Something a node has to tell. [`Record`](Output::Record) only with [`Config::record`](crate::Config::record), [`Persist`](Output::Persist)
-/// and [`Over`](Output::Over) only with [`Config::park`](crate::Config::park), [`Alarm`](Output::Alarm) always, and everything else only with
+/// An event for the driver. [`Record`](Output::Record) needs [`Config::record`](crate::Config::record). [`Persist`](Output::Persist) and
+/// [`Over`](Output::Over) need [`Config::park`](crate::Config::park). [`Alarm`](Output::Alarm) is always emitted. The others need
 /// [`Config::tell`](crate::Config::tell).
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Output {
@@ -18,18 +18,18 @@ pub enum Output {
     },
     /// The rounds changed an output field.
     Changed {
-        /// The round that did.
+        /// The round that changed it.
         round: u64,
         /// The field.
         field: &'static str,
         /// Its new value.
         value: Datum,
     },
-    /// A process that had finished told its outputs; they are outputs here, too, though no round brought them.
+    /// The instance adopted the outputs of a finished process, instead of computing them in its own rounds.
     Forwarded {
         /// The round this process was in.
         round: u64,
-        /// Who told.
+        /// The process that sent them.
         from: Pid,
         /// The output fields.
         outputs: Vec<(&'static str, Datum)>,
@@ -44,17 +44,17 @@ pub enum Output {
         /// Before, or in, this round.
         round: u64,
     },
-    /// The instance waits until this record is durable, and [`handle_durable`](crate::Node::handle_durable) says so.
+    /// The instance waits until [`handle_durable`](crate::Node::handle_durable) confirms that this record is durable.
     Persist {
         /// The round that it will enter then.
         round: u64,
         /// Everything that [`Node::recover`](crate::Node::recover) needs: [`storage::Entry::State`](crate::storage::Entry::State).
         bytes: Vec<u8>,
     },
-    /// With [`Config::park`](crate::Config::park): the instance is over, and of its records only this one is needed any more. Nothing waits
-    /// for it.
+    /// With [`Config::park`](crate::Config::park): the instance has retired, and this record replaces its earlier ones. Nothing waits for
+    /// it to be durable.
     Over {
-        /// What stragglers will be told: [`storage::Entry::Over`](crate::storage::Entry::Over).
+        /// The data for answering stragglers: [`storage::Entry::Over`](crate::storage::Entry::Over).
         bytes: Vec<u8>,
     },
     /// Something went wrong that must not go unnoticed.
@@ -73,7 +73,7 @@ pub enum Alarm {
         /// With this message.
         what: String,
     },
-    /// A message cannot be sent for its length; its instance has stopped.
+    /// A message is too long to be sent; its instance has stopped.
     MessageTooLarge {
         /// In this round.
         round: u64,
@@ -82,7 +82,7 @@ pub enum Alarm {
         /// The longest possible.
         limit: usize,
     },
-    /// A round was left while it said `Block`: a defect of the node.
+    /// A round was left although `ready` returned `Block`: a bug in the node.
     LeftBelowReady {
         /// The round.
         round: u64,

@@ -1,4 +1,4 @@
-//! What waits to be sent: one lane for what goes to everybody, encoded once, and one for each peer.
+//! Queues ("lanes") of outgoing messages: one for broadcasts, which are encoded once, and one for each peer.
 //!
 //! ```text
 //!   broadcast ─► shared  ▓▓▓▓▓▓▓▓│▓▓▓        a frame to p: the header, then shared, then p's own, then the checksum;
@@ -6,8 +6,8 @@
 //!   to p2     ─► own[2]  ░
 //! ```
 //!
-//! There are two sets of lanes: one is filled while the other is handed out, so frames may be taken one by one. Consecutive instances
-//! that say the same share a section: acknowledgements of a thousand instances are one.
+//! There are two sets of lanes: one is filled while the other is drained, so frames may be taken one by one. Equal messages of consecutive
+//! instances share a section, so a thousand acknowledgements need only one.
 
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_FRAME, MAX_LANE_BYTES, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM};
@@ -17,17 +17,17 @@ use heardof_core::Pid;
 /// How long the sections of a frame may be together, in bytes.
 const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM;
 
-/// A payload is longer than a frame can carry: so many bytes.
+/// The length in bytes of a payload that does not fit into a frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct TooLarge(pub(crate) usize);
 
-/// The section that may go on, if the next one says the same.
+/// The last section, which is extended if the next instance sends the same.
 #[derive(Clone, Copy, Debug)]
 struct Open {
     at: usize,
     kind: SectionKind,
     round: u64,
-    /// The instance that would go on.
+    /// The instance that can extend it.
     next: u64,
     count: u16,
 }
@@ -35,8 +35,7 @@ struct Open {
 /// Sections, cut into parts that fit into a frame.
 #[derive(Clone, Debug)]
 struct Lane {
-    /// Room for what stands before the sections of a frame, then all sections. Where it is filled in, and a checksum stands behind them, a
-    /// single part is a frame.
+    /// Space for a frame header, then all sections. With the header filled in and a checksum appended, a lane of one part is a frame.
     bytes: Vec<u8>,
     /// Where the parts that are full end.
     cuts: Vec<Part>,
@@ -70,8 +69,8 @@ impl Lane {
         self.end == HEADER
     }
 
-    /// Appends a section of one instance, whose payload `write` writes; false if it does not fit. It is written where it stays: what a
-    /// panic of `write` leaves behind the end is cut off the next time.
+    /// Appends a section for one instance. Returns false if the lane is full. `write` encodes the payload in place; if it panics, the next
+    /// call truncates the partial bytes.
     #[inline]
     fn put(&mut self, kind: SectionKind, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
         let at = self.end;
@@ -136,7 +135,7 @@ struct Batch {
     shared: Lane,
     /// By process.
     own: Vec<Lane>,
-    /// Whom something is for besides what is for everybody.
+    /// The peers that get a direct message or a hello.
     direct: Vec<Pid>,
     is_direct: Vec<bool>,
 }
@@ -170,16 +169,16 @@ pub(crate) struct SendQueues {
     me: Pid,
     n: usize,
     prefix: Vec<u8>,
-    /// What a hello says.
+    /// The body of a hello.
     greeting: Vec<u8>,
     filling: Batch,
-    /// Something in it must not wait.
+    /// `filling` holds a message that must not linger.
     urgent: bool,
     leaving: Batch,
     /// How far `leaving` has been handed out: a destination and the next parts of the shared lane and of its own.
     destination: usize,
     parts: (usize, usize),
-    /// The checksum stands behind what is shared.
+    /// The checksum has been appended to the shared lane.
     sealed: bool,
 }
 
@@ -190,14 +189,14 @@ impl SendQueues {
         SendQueues { me: header.sender, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false }
     }
 
-    /// A message to every other process, written by `write`; false if it does not fit.
+    /// Queues a message for all other processes, encoded by `write`. Returns false if the lane is full.
     #[inline]
     pub(crate) fn broadcast(&mut self, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {
         self.urgent = true;
         self.broadcast_with_the_next(instance, round, write)
     }
 
-    /// The same, to leave with whatever leaves next.
+    /// Like `broadcast`, but the message lingers until another one is sent.
     #[inline]
     pub(crate) fn broadcast_with_the_next(
         &mut self,
@@ -211,17 +210,17 @@ impl SendQueues {
         self.filling.shared.put(SectionKind::Message, instance, round, write)
     }
 
-    /// Whether something is there that waits for something to leave with.
+    /// Whether messages are queued and all of them linger.
     pub(crate) fn lingers(&self) -> bool {
         !self.urgent && !self.filling.is_empty()
     }
 
-    /// It does not wait any longer.
+    /// Releases the lingering messages.
     pub(crate) fn hurry(&mut self) {
         self.urgent = true;
     }
 
-    /// A section to `to`, another process, written by `write`; false if it does not fit.
+    /// Queues a section for the peer `to`, encoded by `write`. Returns false if the lane is full.
     #[inline]
     pub(crate) fn send(
         &mut self,
@@ -236,13 +235,13 @@ impl SendQueues {
         self.filling.own[to.index()].put(kind, instance, round, write)
     }
 
-    /// A frame, even if there is nothing to say.
+    /// Ensures that `to` gets a frame, even one without sections.
     pub(crate) fn hello(&mut self, to: Pid) {
         self.urgent = true;
         self.filling.mark(to);
     }
 
-    /// Writes the next frame into `frame`, and says for whom it is.
+    /// Writes the next frame into `frame`, and returns its destination.
     pub(crate) fn next_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         if self.leaving.is_empty() {
             if self.filling.is_empty() || !self.urgent {
@@ -274,7 +273,7 @@ impl SendQueues {
         }
     }
 
-    /// The only frame for `to`, if there is nothing for it but what everybody is told, and that fits into one.
+    /// The fast path: copies the shared lane if `to` gets only broadcasts and they fit into one frame. Returns false otherwise.
     #[inline]
     fn copy(&mut self, to: Pid, frame: &mut Vec<u8>) -> bool {
         let Batch { shared, is_direct, .. } = &mut self.leaving;
@@ -318,7 +317,7 @@ impl SendQueues {
             return false;
         }
         if frame.len() == HEADER {
-            // Said once.
+            // Send the hello only once.
             self.leaving.is_direct[to.index()] = false;
             frame.extend_from_slice(&self.greeting);
         }
@@ -407,7 +406,7 @@ mod tests {
     }
 
     proptest! {
-        /// What is put in comes out at everybody it is for, each lane in its order, whenever frames are taken.
+        /// Every message reaches all its destinations, in the order of its lane, whenever frames are taken.
         #[test]
         fn run_lengths_and_parts_lose_nothing(
             steps in proptest::collection::vec((0usize..4, 0u64..3, 0u64..2, 0usize..3, 0usize..6), 0..200)

@@ -11,12 +11,12 @@ use heardof_core::context::Coin;
 use heardof_core::{Datum, Pid, Process};
 use std::collections::VecDeque;
 
-/// Which code runs: a panic is of this function.
+/// The function that is executing, to which a panic is attributed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Doing {
-    /// The node's own code or the application's: the panic goes on.
+    /// Code of the node or the application: a panic propagates.
     Node,
-    /// Before there is an instance.
+    /// An instance is being created.
     Init,
     Coordinator,
     Halted,
@@ -54,20 +54,20 @@ pub(crate) struct Shared {
     /// How many rounds this call may yet spend on instances that are far behind.
     pub(crate) rounds_to_share: usize,
     pub(crate) doing: Doing,
-    /// Where decisions are encoded, and what is digested or kept.
+    /// A scratch buffer for encoding decisions, values to digest, and messages for the history.
     pub(crate) scratch: Vec<u8>,
-    /// Who was not heard in the round that was just left at its deadline.
+    /// The processes not heard in the round that just ended at its deadline.
     pub(crate) unheard: Vec<Pid>,
-    /// Who was heard in the round that is being recorded, with digests of the messages.
+    /// The processes heard in the round that is being recorded, with digests of their messages.
     pub(crate) heard: Vec<(Pid, u64)>,
-    /// What the outputs were before it.
+    /// The outputs before that round.
     pub(crate) before: Vec<(&'static str, Datum)>,
     /// The part of coins that is the same for all instances.
     coins: u64,
 }
 
 impl Shared {
-    /// Whether outputs are told to those that come late.
+    /// Whether outputs are forwarded to stragglers.
     pub(crate) fn passes_on<P: Process>(&self) -> bool {
         P::transferable() && self.config.passes_on
     }
@@ -121,7 +121,7 @@ impl Shared {
         Pid::all(self.config.n).filter(move |q| *q != me)
     }
 
-    /// What the coin of this process in a round is made of: seed, instance and round.
+    /// This process's coin, derived from the seed, the instance and the round.
     #[inline]
     pub(crate) fn coin(&self, instance: InstanceId, round: u64) -> Coin {
         Coin::Of(self.coins.wrapping_add(instance.wrapping_mul(0x9e37_79b9_7f4a_7c15)), round)

@@ -1,7 +1,7 @@
-//! Places for instances, used again.
+//! A slab of reusable places for instances.
 //!
-//! Blocks of fixed length, so that growing moves nothing and wastes at most one block; free places form a list. What was in a free place
-//! stays there until the place is used again and its content overwritten field by field: an instance is too large to be moved about.
+//! Blocks have a fixed length, so growing moves nothing and wastes at most one block. Free places form a list. A free place retains its old
+//! content until reuse overwrites it field by field, because an instance is too large to move cheaply.
 
 /// How many places a block has.
 const BLOCK: usize = 256;
@@ -22,8 +22,8 @@ impl<T> Slab<T> {
         Slab { blocks: vec![], free: vec![], reused: 0 }
     }
 
-    /// A place that was given back, with what is in it: mostly the last one, which is still warm. Now and then another one has its turn, for what a busy moment has left
-    /// in it would stay for ever.
+    /// A free place with its old content: usually the one freed last, which is still in the cache. Older ones are reused occasionally, or
+    /// they would hold on to the memory of a burst for ever.
     #[inline]
     pub(crate) fn reuse(&mut self) -> Option<(u32, &mut T)> {
         self.reused += 1;

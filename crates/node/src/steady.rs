@@ -1,9 +1,8 @@
-//! Time that never goes back, out of a clock that may.
+//! Monotonic time from a clock that may jump back.
 
 use crate::injected_bug::{Bug, injected};
 
-/// Turns the readings of a clock into times that never go back: after a jump back, time goes on from where it was. A jump ahead is
-/// time that has passed.
+/// Makes clock readings monotonic. After a backward jump, time continues from its last value. A forward jump counts as elapsed time.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Steady {
     last: u64,

@@ -1,7 +1,7 @@
-//! Stable storage: what a process must not forget when it crashes.
+//! Stable storage: the log format for state that must survive a crash.
 //!
-//! A log of batches; a batch is what is written and synced at once. After a crash [`recover`] gives for each instance the last state that is
-//! durable, or refuses: it never guesses.
+//! The log consists of batches, each written and synced at once. After a crash, [`recover`] returns the last durable state of each
+//! instance, or refuses the log. It never guesses.
 //!
 //! ```text
 //! log      magic "HRLG" | version u8 | cluster u64 | fingerprint u64 | process u16 | crc32 u32 | batch ..
@@ -13,11 +13,11 @@
 //! a log, and what that means:
 //!
 //! * **The last batch was not written completely.** It was never synced, so nothing that depends on it was sent: it is dropped.
-//! * **A bit of it has changed.** It may have been synced, and to forget it would be amnesia. A checksum tells the two apart: where one
-//!   flipped bit would make the batch whole, that is what has happened, and the process refuses to vote. So it is if a torn batch follows.
+//! * **One bit of the last batch has flipped.** The batch may have been synced, so it must not be dropped. The checksum distinguishes this
+//!   from a torn write: if flipping one bit makes the batch valid, the process refuses to vote. The same applies if a torn batch follows.
 //! * **Anything else is damaged**: a whole batch follows the damage, or a number is missing. The process refuses.
 //!
-//! A disk that gives back an older state of the whole log, whole batches missing at its end, cannot be noticed by one process alone.
+//! A process cannot detect by itself that its disk has rolled the log back by whole batches.
 
 use crate::injected_bug::{Bug, injected};
 use crate::wire::{CHECKSUM, crc32};
@@ -28,15 +28,15 @@ use std::fmt;
 
 const MAGIC: [u8; 4] = *b"HRLG";
 const VERSION: u8 = 1;
-/// The length of what stands before the batches, in bytes.
+/// The length of the log header, in bytes.
 pub const HEADER: usize = 4 + 1 + 8 + 8 + 2 + 4;
 const BATCH: [u8; 4] = *b"BTCH";
-/// What a batch takes besides its entries, in bytes.
+/// The overhead of a batch, in bytes.
 const AROUND: usize = 4 + 4 + 8 + 4;
-/// What an entry takes besides its bytes.
+/// The overhead of an entry, in bytes.
 const ENTRY: usize = 1 + 8 + 8 + 4;
 
-/// Whose log it is. A process refuses the log of another.
+/// The owner of a log. A process refuses a log with another owner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Owner {
     /// The digest of the cluster's name.
@@ -47,17 +47,17 @@ pub struct Owner {
     pub process: Pid,
 }
 
-/// What is remembered of an instance.
+/// The stored record of an instance.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Entry {
-    /// It is about to enter `round` with this state: bytes that the owner makes and reads.
+    /// The instance is about to enter `round` with this state. The bytes are opaque to the log.
     State {
         /// The round.
         round: u64,
         /// The bytes.
         bytes: Vec<u8>,
     },
-    /// It is over: nothing needs to be remembered but that, and these bytes, which answer stragglers.
+    /// The instance has retired. The bytes are needed only to answer stragglers.
     Over {
         /// The bytes.
         bytes: Vec<u8>,
@@ -94,7 +94,7 @@ impl Log {
         }
     }
 
-    /// The same for bytes that are not in one place: a state that enters `round`, or, without one, what is left of an instance that is over.
+    /// Like [`put`](Log::put), with the bytes in several slices: an [`Entry::State`] if there is a `round`, otherwise an [`Entry::Over`].
     ///
     /// # Panics
     /// If the bytes are 4 GiB or more.
@@ -131,24 +131,24 @@ impl Log {
     }
 }
 
-/// What a log has kept.
+/// The content of a recovered log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Recovered {
     /// The writing end.
     pub log: Log,
     /// The last entry of each instance.
     pub entries: BTreeMap<u64, Entry>,
-    /// How many bytes of the log are whole: what follows is a batch that was never synced, to be cut off before the next is appended. 0: not
-    /// even the header was written; the log is to be made anew.
+    /// The length of the valid prefix, in bytes. The rest is a batch that was never synced: truncate it before appending. 0: the header is
+    /// incomplete, and the log has to be created again.
     pub whole: usize,
 }
 
 /// Why a process must not vote.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Refusal {
-    /// It is no log, or one of another version.
+    /// The file is not a log, or has another format version.
     NoLog,
-    /// It is the log of somebody else.
+    /// The log belongs to another cluster, algorithm or process.
     Foreign {
         /// What differs.
         what: &'static str,
@@ -157,7 +157,7 @@ pub enum Refusal {
     Damaged {
         /// Where, in bytes from the beginning.
         at: usize,
-        /// In words.
+        /// A description of the damage.
         why: &'static str,
     },
 }
@@ -178,7 +178,7 @@ impl std::error::Error for Refusal {}
 /// Reads a log.
 ///
 /// # Errors
-/// Why the process must not take part.
+/// If the log is damaged or not that of `owner`. The process must then not take part.
 pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
     let (header, log) = create(owner);
     if bytes.len() < HEADER && header.starts_with(bytes) {
@@ -216,7 +216,7 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
     Ok(found)
 }
 
-/// Whether it is the log of its owner.
+/// Checks that the header is valid and names `owner`.
 fn owned(owner: &Owner, bytes: &[u8]) -> Result<(), Refusal> {
     let (expected, _) = create(owner);
     let header = bytes.get(..HEADER).ok_or(Refusal::Damaged { at: 0, why: "the header is invalid" })?;
@@ -234,7 +234,7 @@ fn owned(owner: &Owner, bytes: &[u8]) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The whole batch that stands first: its number and its entries.
+/// The number and entries of the batch at the start of `bytes`, if it is valid.
 fn batch(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let length = u32::from_le_bytes(bytes.get(4..8)?.try_into().ok()?) as usize;
     let whole = bytes.get(..length.checked_add(AROUND)?)?;
@@ -270,17 +270,17 @@ fn entry<'a>(entries: &mut &'a [u8]) -> Option<(u64, Option<u64>, &'a [u8])> {
     Some((instance, round, take(entries, length).ok()?))
 }
 
-/// How long a batch is that begins with these bytes; `None` if none does. For those who read a long log a batch at a time.
+/// The length of the batch that begins with `head`, or `None` if `head` begins no batch. For reading a long log one batch at a time.
 pub fn batch_length(head: [u8; 8]) -> Option<usize> {
     let (magic, length) = head.split_at(4);
     let length = u32::from_le_bytes(length.try_into().ok()?) as usize;
     (magic == BATCH).then(|| length.checked_add(AROUND)).flatten()
 }
 
-/// Is told entries: the instance, the round of a state, and the bytes.
+/// A callback for each entry: its instance, its round if it is a state, and its bytes.
 pub type VisitEntry<'a> = dyn FnMut(u64, Option<u64>, &[u8]) + 'a;
 
-/// Visits the entries of a batch. Whether it is whole and the one with this number; what else may be wrong with a log [`recover`] says.
+/// Visits the entries of a batch. Returns whether the batch is valid and has this number. Use [`recover`] to diagnose a damaged log.
 pub fn visit_batch(bytes: &[u8], number: u64, visit: &mut VisitEntry<'_>) -> bool {
     let Some((_, mut entries)) = batch(bytes).filter(|(found, entries)| *found == number && entries.len() + AROUND == bytes.len()) else {
         return false;
@@ -292,11 +292,11 @@ pub fn visit_batch(bytes: &[u8], number: u64, visit: &mut VisitEntry<'_>) -> boo
     true
 }
 
-/// Whether one flipped bit makes a whole batch of what stands first. Something torn may follow it.
+/// Whether flipping one bit gives a valid batch at the start of `bytes`. A torn batch may follow it.
 fn is_one_flip(bytes: &[u8]) -> bool {
     let Some(length) = bytes.get(4..8).map(|length| u32::from_le_bytes(length.try_into().expect("four bytes"))) else { return false };
     let as_long = |length: u32| bytes.get(..(length as usize).checked_add(AROUND)?);
-    // A flip in the length makes the batch look shorter or longer than it is: one of 32 others is right.
+    // The flipped bit may be in the length field, so try all 32 candidates.
     let is_right = |length: u32| {
         as_long(length).is_some_and(|found| {
             let mended = [&found[..4], &length.to_le_bytes(), &found[8..]].concat();
@@ -306,12 +306,12 @@ fn is_one_flip(bytes: &[u8]) -> bool {
     (0..32).any(|bit| is_right(length ^ 1 << bit)) || as_long(length).is_some_and(is_flipped)
 }
 
-/// Whether one bit of a batch of the right length has changed. The checksum is linear: a flip changes it by what depends on the distance from
-/// the end only.
+/// Whether one bit has flipped in a batch of the right length. The checksum is linear, so the effect of a flip depends only on its distance
+/// from the end.
 fn is_flipped(batch: &[u8]) -> bool {
     let (checked, sum) = batch.split_at(batch.len() - 4);
     let differs = crc32(checked) ^ u32::from_le_bytes(sum.try_into().expect("four bytes"));
-    // The checksum itself.
+    // The flipped bit may be in the checksum itself.
     if differs.count_ones() <= 1 {
         return differs.count_ones() == 1;
     }

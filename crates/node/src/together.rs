@@ -5,15 +5,15 @@
 //!                               └──► the node of the new version ── those that follow
 //! ```
 //!
-//! So a running cluster moves to a new version of its algorithm: instances finish under the version that started them, and the next ones
-//! start under the new one. Where that is, all have to agree on: a log decides it. And so one algorithm follows another
-//! ([`Then`](heardof_core::Then)): what an instance of the first comes to is proposed to the second.
+//! This lets a running cluster upgrade its algorithm: instances finish under the version that started them, and later ones start under the
+//! new version. All processes must agree on where to switch, so a log decides that. It also lets one algorithm follow another
+//! ([`Then`](heardof_core::Then)): the result of an instance of the first is proposed to the second.
 
 use crate::{Counters, Engine, InstanceId, Output, wire};
 use heardof_core::Pid;
 
-/// Nodes of one process in one cluster, each with a fingerprint of its own and, if they have disks, a log of its own. No two of them may have
-/// an instance of the same number.
+/// Nodes of one process in one cluster, each with a fingerprint of its own and, if they have disks, a log of its own. No two of them may
+/// have an instance of the same number.
 pub struct Together<'a> {
     nodes: Vec<(u64, &'a mut dyn Engine)>,
     counters: Counters,
@@ -43,7 +43,7 @@ impl Engine for Together<'_> {
     }
     fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) {
         let fingerprint = wire::names(bytes).map(|(_, _, fingerprint)| fingerprint);
-        // A frame of nobody's is for the last one, the newest, to refuse.
+        // A frame with an unknown fingerprint goes to the last (newest) node, which refuses it.
         let last = self.nodes.len().saturating_sub(1);
         let of = self.nodes.iter().position(|(of, _)| Some(*of) == fingerprint).unwrap_or(last);
         if let Some((_, node)) = self.nodes.get_mut(of) {

@@ -1,8 +1,8 @@
 //! One timer for all instances of a node: a wheel with at most one entry for each place of the slab.
 //!
-//! It is lazy. An instance that needs its timer later than it is set leaves it alone; when the entry fires, the node looks when the
-//! instance really needs it and sets it again. So an instance that decides long before its deadline costs nothing, and places that are
-//! used again find a timer that is set already. Setting it earlier moves the entry; there are no stale ones.
+//! The wheel is lazy: an entry is never postponed. When it fires too early, the node sets it again for the instance's real deadline. So an
+//! instance that decides long before its deadline costs nothing, and a reused place finds its timer already set. Setting an earlier time
+//! moves the entry, so there are no stale entries.
 //!
 //! ```text
 //! buckets   0 ───── 1 ───── 2 ───── 3 ───── ..   each is a list of the entries of one tick, modulo the number of buckets
@@ -97,7 +97,7 @@ impl Wheel {
             return;
         }
         match before {
-            // Where it was put: sweeping goes past a tick only after everything in it that is due has fired.
+            // `bucket` still finds the entry's bucket: the sweep passes a tick only after all its due entries have fired.
             NONE => {
                 let bucket = self.bucket(at);
                 self.first[bucket] = after;
@@ -111,13 +111,13 @@ impl Wheel {
         self.entries[place as usize].at = NEVER;
     }
 
-    /// Appends the places whose time has come to `fired`; they are no longer set.
+    /// Appends the due places to `fired`, and clears their timers.
     pub(crate) fn fire(&mut self, now: u64, fired: &mut Vec<u32>) {
         if now < self.next {
             return;
         }
         let last = now / self.tick;
-        // After a turn every bucket has been looked at.
+        // One revolution visits every bucket.
         let end = (last + 1).min(self.swept.saturating_add(BUCKETS as u64));
         let mut from = self.swept;
         while let Some(tick) = self.next_filled(from, end) {
@@ -138,7 +138,7 @@ impl Wheel {
         self.next = self.look();
     }
 
-    /// The first tick of these, which are a turn at most, whose bucket is not empty.
+    /// The first tick in `from..end` whose bucket is not empty. The range covers at most one revolution.
     fn next_filled(&self, from: u64, end: u64) -> Option<u64> {
         let mut tick = from;
         while tick < end {
@@ -166,7 +166,7 @@ impl Wheel {
                 (place, looked) = (after, looked + 1);
             }
             if place != NONE {
-                // Rounded up to the end of the tick, unless something earlier is known that lies further back.
+                // Round up to the end of the tick, unless an entry is known to be due before this tick.
                 return if soonest < tick.saturating_mul(self.tick) { soonest } else { end };
             }
             if soonest < end {

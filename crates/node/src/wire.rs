@@ -6,10 +6,11 @@
 //! hello    nothing, or 255 u8 | greeting
 //! ```
 //!
-//! Integers are little-endian. `cluster` is the digest of the cluster's name. A frame carries sections of many instances; one without
-//! sections says hello, and may say in a greeting who the sender is: for people, where its frames are refused. A section stands for `count` consecutive instances that say the same in the same round: with many instances
-//! under way, acknowledgements come in runs. The checksum (CRC-32 as in Ethernet, over everything before it) detects damage, not
-//! forgery. Every length is checked before it is used, the counts of a frame have a limit, and [`decode`] never panics.
+//! Integers are little-endian. `cluster` is the digest of the cluster's name. A frame carries sections of many instances. A frame without
+//! sections is a hello; its optional greeting describes the sender, for the error message of a peer that refuses it. A section stands for
+//! `count` consecutive instances that send the same in the same round, which is common for acknowledgements. The checksum (CRC-32 as in
+//! Ethernet, over everything before it) detects damage, not forgery. Every length is checked before it is used, the counts of a frame have
+//! a limit, and [`decode`] never panics.
 
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
@@ -21,16 +22,16 @@ use std::fmt;
 pub const MAGIC: [u8; 4] = *b"HROF";
 /// The version of the format.
 pub const VERSION: u8 = 3;
-/// The length of what stands before the sections, in bytes.
+/// The length of the frame header, in bytes.
 pub const HEADER: usize = 4 + 1 + 8 + 8 + 2;
 /// The length of the checksum, in bytes.
 pub const CHECKSUM: usize = 4;
-/// What stands before a greeting, where a section would have its kind.
+/// The byte that marks a greeting, in the position of a section's kind.
 const GREETING: u8 = u8::MAX;
-/// The length of what stands before the payload of a section, in bytes.
+/// The length of a section header, in bytes.
 pub const SECTION_HEADER: usize = 1 + 2 + 2 + 8 + 8;
 
-/// Who sends, and in what world.
+/// The sender of a frame, with its cluster and algorithm.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
     /// The digest of the cluster's name.
@@ -48,12 +49,12 @@ pub enum SectionKind {
     Message,
     /// The sender is blocked in a round and has not heard the receiver there. No payload.
     Pull,
-    /// The sender left the round before at its deadline and asks whether the receiver knows the decision. No payload.
+    /// The sender asks whether the receiver knows the decision, for example after a round that ended at its deadline. No payload.
     Ask,
-    /// The sender has retired. Payload: a byte, 1 if it knows that the receiver has, too; then the encoded last state, whose output
+    /// The sender is helping or retired. Payload: one byte, 0 if it wants a reply and otherwise 1; then an encoded state whose output
     /// fields are the decision.
     Decision,
-    /// The answer to a hello, from a process that does not say hello any more. Of no instance. No payload.
+    /// The answer to a hello, from a process that has already started. It belongs to no instance. No payload.
     Here,
 }
 
@@ -92,14 +93,14 @@ pub struct Section<'a> {
     pub payload: &'a [u8],
 }
 
-/// A frame, taken apart.
+/// A decoded frame.
 #[derive(Clone, Debug)]
 pub struct Frame<'a> {
-    /// Who sends.
+    /// The header.
     pub header: Header,
-    /// What.
+    /// The sections.
     pub sections: Sections<'a>,
-    /// What a hello says of the sender besides; empty in other frames.
+    /// The sender's description of itself in a hello; empty in other frames.
     pub greeting: &'a [u8],
 }
 
@@ -116,7 +117,7 @@ impl<'a> Iterator for Sections<'a> {
 }
 
 impl Sections<'_> {
-    /// Whether there is none: the frame only says hello.
+    /// Whether there are no sections, so that the frame is a hello.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -137,17 +138,17 @@ pub enum WireError {
     },
     /// Another version.
     Version {
-        /// Which.
+        /// The version of the frame.
         found: u8,
     },
-    /// The checksum does not fit.
+    /// The checksum does not match.
     Checksum {
         /// What it should be.
         expected: u32,
         /// What it is.
         found: u32,
     },
-    /// The sender is no process.
+    /// The sender's id is out of range.
     Sender {
         /// Its number.
         found: u16,
@@ -162,9 +163,9 @@ pub enum WireError {
         /// How many bytes are missing.
         missing: usize,
     },
-    /// A section belongs to no instance, to instances beyond the last number, or the frame speaks of too many.
+    /// A section's count is 0, overflows the instance numbers, or exceeds the limit for a frame.
     Count {
-        /// How many the section belongs to.
+        /// The count of the section.
         found: u16,
     },
 }
@@ -218,7 +219,7 @@ pub(crate) fn set_count(out: &mut [u8], at: usize, count: u16) {
     out[at + 1..at + 3].copy_from_slice(&count.to_le_bytes());
 }
 
-/// The bytes before the sections.
+/// The encoded frame header.
 pub(crate) fn prefix(header: &Header) -> Vec<u8> {
     let mut out = Vec::with_capacity(HEADER);
     out.extend(MAGIC);
@@ -229,7 +230,7 @@ pub(crate) fn prefix(header: &Header) -> Vec<u8> {
     out
 }
 
-/// Appends the checksum to what stands before it.
+/// Appends the checksum of `out`.
 pub(crate) fn seal(out: &mut Vec<u8>) {
     let sum = crc32(out);
     out.extend_from_slice(&sum.to_le_bytes());
@@ -243,17 +244,17 @@ pub fn frame(header: &Header, sections: &[u8]) -> Vec<u8> {
     out
 }
 
-/// The hello that says this greeting.
+/// A hello frame with this greeting.
 pub fn hello(header: &Header, greeting: &[u8]) -> Vec<u8> {
     frame(header, &said(greeting))
 }
 
-/// What stands in the place of sections.
+/// The body of a hello.
 pub(crate) fn said(greeting: &[u8]) -> Vec<u8> {
     if greeting.is_empty() { vec![] } else { [&[GREETING], greeting].concat() }
 }
 
-/// The version, cluster and fingerprint that the first bytes of a frame name, whatever the rest is worth. `None`: these are no frame's.
+/// The version, cluster and fingerprint of a frame, without validating the rest. `None` if the bytes do not begin like a frame.
 pub fn names(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     let (magic, rest) = bytes.split_first_chunk::<4>()?;
     let (version, mut rest) = rest.split_first()?;
@@ -261,12 +262,12 @@ pub fn names(bytes: &[u8]) -> Option<(u8, u64, u64)> {
     (*magic == MAGIC).then_some(named)
 }
 
-/// The sections of a frame of which one knows that it is one: nothing is checked. Of other bytes, as many as can be read.
+/// The sections of a frame that is known to be valid: nothing is checked. For other bytes, yields as many sections as can be read.
 pub fn sections(frame: &[u8]) -> Sections<'_> {
     Sections(frame.get(HEADER..frame.len().saturating_sub(CHECKSUM)).unwrap_or_default())
 }
 
-/// Takes a frame apart.
+/// Decodes and validates a frame.
 pub fn decode(bytes: &[u8]) -> Result<Frame<'_>, WireError> {
     let length = WireError::Length { found: bytes.len() };
     if bytes.len() > MAX_FRAME {
@@ -291,7 +292,8 @@ pub fn decode(bytes: &[u8]) -> Result<Frame<'_>, WireError> {
     content(cluster, fingerprint, sender, rest, crc32(checked), sum)
 }
 
-/// What the frames of a cluster begin with, up to the sender: compared, and not read and summed up, at every frame.
+/// The header bytes before the sender, which all frames of a cluster share, and their checksum. Comparing them saves parsing and hashing
+/// them for every frame.
 #[derive(Debug)]
 pub(crate) struct Opening {
     header: Header,
@@ -319,7 +321,7 @@ impl Opening {
     }
 }
 
-/// What follows the header, if the checksum is as `expected`.
+/// Decodes the body of a frame, if the checksum is as `expected`.
 #[inline]
 fn content(cluster: u64, fingerprint: u64, sender: u16, mut rest: &[u8], expected: u32, found: u32) -> Result<Frame<'_>, WireError> {
     if expected != found && !injected(Bug::FrameUnchecked) {
@@ -458,7 +460,7 @@ mod tests {
             prop_assert!(decode(&frame(&me(), &bytes)).is_ok_and(|f| f.sections.count() <= bytes.len() / SECTION_HEADER) || decode(&frame(&me(), &bytes)).is_err());
         }
 
-        /// Whole and damaged, cut off and of another cluster: the quick way says what the long one says.
+        /// The fast decoder agrees with the general one on valid, damaged, truncated and foreign frames.
         #[test]
         fn an_opening_changes_nothing(at in 0usize..74, by in 0u8.., length in 0usize..75, ours: bool, sealed: bool) {
             let mut bytes = frame(&me(), &two_sections());

@@ -1,7 +1,7 @@
-//! What will happen to whom, and when.
+//! The queue of future events, by time and process.
 //!
-//! A process takes turns, as a driver does: it handles everything that has come in since the last one, and only then writes and sends. How long
-//! a turn gathers is part of the plan; where that is next to nothing, everything is handled by itself.
+//! A process takes turns, as a driver does: it handles all events since its last turn, and only then writes and sends. The plan sets the
+//! length of a turn. With a very short turn, each event is handled separately.
 //!
 //! ```text
 //!   time ──►  │ p0: frame, frame, timer │ p2: written │ p1: frame │ ..
@@ -27,7 +27,7 @@ impl<E> Agenda<E> {
         Agenda { turns: VecDeque::new(), gathers: gathers.max(1), n, spare: vec![] }
     }
 
-    /// Something happens to a process at a time; when the process gets to it. Processes take their turns one after the other.
+    /// Schedules an event for a process, and returns the time of the turn that will handle it. The turns of the processes are staggered.
     pub fn put(&mut self, at: u64, to: usize, event: E) -> u64 {
         let ahead = to as u64 * self.gathers / self.n as u64;
         let turn = (at + ahead).div_ceil(self.gathers) * self.gathers - ahead;
@@ -43,7 +43,7 @@ impl<E> Agenda<E> {
         turn
     }
 
-    /// The next turn before `end`: its time, whose it is, and what has come in, in the order in which it was put there.
+    /// The next turn before `end`: its time, its process, and its events in insertion order.
     pub fn take(&mut self, end: u64) -> Option<(u64, usize, Vec<E>)> {
         let ((at, to), events) = self.turns.pop_front_if(|((at, _), _)| *at < end)?;
         Some((at, to, events))

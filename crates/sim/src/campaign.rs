@@ -1,4 +1,4 @@
-//! Many runs.
+//! Runs and judges many seeds, and shrinks a failing run.
 
 use crate::chance::Chance;
 use crate::faults::{FaultKind, Fired};
@@ -52,9 +52,9 @@ impl<P: Specified> Choices<P> {
         }
         Choices { of_size, initial, passes_on: true }
     }
-    /// Processes are told the outputs of others only where the text claims that these are equal, or nothing that rests on it.
+    /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are equal, or do not depend on it.
     pub fn heeding_text(self) -> Choices<P> {
-        // A text that cannot be read is refused by whoever registers it.
+        // An algorithm whose IR cannot be read is refused when it is registered.
         let passes_on = P::heardof_text().is_none_or(|algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
     }
@@ -62,7 +62,7 @@ impl<P: Specified> Choices<P> {
     /// What the processes of a run propose.
     ///
     /// # Panics
-    /// If there is nothing for so many processes.
+    /// If there are no inputs for the plan's number of processes.
     pub fn task(&self, plan: &Plan) -> Task<P> {
         let mut chance = Chance::of(plan.seed, 9000);
         let (inputs, parameters) = self.of_size.get(&plan.n).expect("sizes are taken from those that there is something for");
@@ -92,9 +92,9 @@ fn some_inputs<P: Specified>(initial: &[Spec<P>], n: usize, inputs: &[P::Input],
 /// What is wrong with a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Failure {
-    /// Which kind of thing.
+    /// The kind of failure.
     pub what: What,
-    /// In words.
+    /// The message.
     pub says: String,
 }
 
@@ -109,7 +109,7 @@ pub enum What {
     Alarm,
     /// A survivor that has to decide has not.
     Undecided,
-    /// A process came back with what it never wrote, or did not come back for no reason.
+    /// A process recovered data that it never wrote, or refused an undamaged log.
     Recovery,
 }
 
@@ -137,7 +137,7 @@ pub struct Judged {
     pub outcome: Outcome,
     /// What is wrong.
     pub failures: Vec<Failure>,
-    /// The predicates that are assumed of the network, and were not so: only the replay counts.
+    /// The assumptions that the run violated. Properties are not required of an instance that violates an assumed predicate.
     pub outside: Vec<&'static str>,
     /// Why survivors need not decide, when they have not.
     pub excused: Option<String>,
@@ -203,15 +203,15 @@ pub struct Tally {
     pub runs: u64,
     /// Rounds of processes executed again by the oracle.
     pub process_rounds: u64,
-    /// Instances, and processes that survived, multiplied.
+    /// The decisions expected: instances times surviving processes.
     pub pairs: u64,
-    /// How many of them have not decided, and need not.
+    /// How many of them are missing but excused.
     pub excused: u64,
     /// Runs outside the assumed predicates.
     pub outside: u64,
-    /// Runs whose first instance had as many good phases as the proof asks for; everybody had decided by then, or the run fails.
+    /// Runs whose first instance had as many good phases as the proof requires. All processes had decided by then, or the run fails.
     pub bounded: u64,
-    /// Runs in which everybody proposed and much was lost.
+    /// Runs in which all processes proposed and the loss rate was at least 20%.
     pub hostile: u64,
     /// Runs that fail, by how.
     pub failed: BTreeMap<What, u64>,
@@ -282,7 +282,7 @@ impl Tally {
         }
     }
 
-    /// How many pairs of kinds fired in one run, of how many.
+    /// How many pairs of fault kinds fired together in some run, and how many pairs are possible.
     pub fn pairs_of_kinds(&self, allowed: &[FaultKind]) -> (usize, usize) {
         (self.together.len(), allowed.len() * allowed.len().saturating_sub(1) / 2)
     }
@@ -296,8 +296,8 @@ fn judging<P: Specified>(choices: &Choices<P>) -> Judging<'_> {
     Box::new(move |plan| judged(plan, choices, &oracle))
 }
 
-/// Runs seeds, on several threads; the sum does not depend on how many. `going` is asked before each run whether to go on, with how many
-/// there were.
+/// Runs seeds on several threads; the result does not depend on their number. Before each run, `going` gets the number of runs so far and
+/// returns whether to continue.
 pub fn campaign<P: Specified>(
     swarm: &Swarm,
     choices: &Choices<P>,
@@ -315,7 +315,7 @@ fn campaign_of<'a>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> Tally {
-    // Where the algorithm is a text, the threads run the one that is in force here.
+    // If the algorithm is interpreted, the worker threads run the one that is in force on this thread.
     let in_force = InForce::here();
     let Ok(tallies) = heardof_parallel::fold(threads, seeds.clone().take_while(|seed| going(seed - seeds.start)), |seeds| {
         in_force.during(|| {

@@ -1,7 +1,6 @@
-//! Chance: one seed, as many independent sequences as are asked for.
+//! Any number of independent pseudo-random sequences from one seed.
 
-/// A pseudo-random sequence (SplitMix64). The same seed and name give the same sequence, whatever the others were asked for: to switch one
-/// fault off changes no other.
+/// A pseudo-random sequence (SplitMix64). It depends only on its seed and name, so switching one fault off changes no other.
 #[derive(Clone, Debug)]
 pub struct Chance(u64);
 
@@ -32,7 +31,7 @@ impl Chance {
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low))
     }
-    /// True so many times out of a thousand.
+    /// True with probability `share` / 1000.
     pub fn permille(&mut self, share: u32) -> bool {
         self.below(1000) < u64::from(share)
     }

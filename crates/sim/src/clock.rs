@@ -1,4 +1,4 @@
-//! The clock of a process, which is not the time.
+//! The clock of a process, which may be skewed, drift and jump relative to virtual time.
 
 use crate::chance::Chance;
 use crate::faults::{FaultKind, FaultPlan, Fired, MS};

@@ -1,4 +1,4 @@
-//! The disk of a process: one log file, written in batches, and everything a disk can do to it.
+//! The simulated disk of a process: one log file, written in batches, and its faults.
 //!
 //! ```text
 //!   truth    ▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓│▒▒▒▒▒     every byte that the process wrote, as it wrote it
@@ -7,8 +7,8 @@
 //!   writing                   ░░░       the batch under way
 //! ```
 //!
-//! After a crash what is found must be what was promised, or that and the batch that was under way: the state before or after. Less is
-//! amnesia, which only a lying disk may bring about; anything else is never right.
+//! Recovery must find the promised bytes, with or without the batch that was being written. It may find less only if the disk has lost data
+//! that it reported as durable. Any other result is a bug.
 
 use crate::faults::{FaultKind, FaultPlan, Fired, RandomFaults};
 use heardof_core::Pid;
@@ -148,7 +148,7 @@ impl Disk {
         };
     }
 
-    /// What happens to a file that nobody looks at.
+    /// Applies the faults that damage a file while its process is down.
     fn rots(&mut self, fired: &mut Fired) {
         let length = self.bytes.len();
         if length > HEADER && self.random.fires(FaultKind::BitRot, fired) {
@@ -175,8 +175,8 @@ impl Disk {
         }
     }
 
-    /// Whether the file shows that there was more than was read: a batch behind that is as it was written, or one changed bit is all that is
-    /// wrong. Then it was not the disk that forgot.
+    /// Whether the file shows that there was more than was read: a batch behind that is as it was written, or one changed bit is all that
+    /// is wrong. Then it was not the disk that forgot.
     fn could_tell(&self, read: usize) -> bool {
         let is_whole = |part: &[usize]| self.bytes.get(part[0]..part[1]).is_some_and(|found| found == &self.truth[part[0]..part[1]]);
         let flipped = || self.bytes.iter().zip(&self.truth).map(|(found, truth)| (found ^ truth).count_ones()).sum::<u32>();

@@ -1,4 +1,4 @@
-//! Everything that can go wrong, each kind with a knob.
+//! The kinds of faults, each with an adjustable rate.
 
 use crate::chance::Chance;
 use std::fmt;
@@ -49,25 +49,25 @@ kinds! {
     Overflow "overflow" 300,
     /// The processes are in two parts that do not hear each other.
     Split "split" 400,
-    /// One process hears nobody, and nobody hears it.
+    /// One process is cut off from all others, in both directions.
     Isolate "isolate" 400,
-    /// Two parts, and one process that both hear.
+    /// The processes are split into two parts, and one process is connected to both.
     Bridge "bridge" 300,
     /// One process hears another, but not the other way round.
     OneWay "one-way" 400,
     /// A link comes and goes every few milliseconds.
     Flap "flap" 300,
-    /// A process crashes and stays away.
+    /// A process crashes and never restarts.
     Crash "crash" 300,
-    /// A process crashes and comes back from its disk.
+    /// A process crashes and recovers from its disk.
     Restart "restart" 600,
     /// A process crashes again and again.
     RestartStorm "restart-storm" 300,
     /// All processes crash at once, and come back one after the other.
     Blackout "blackout" 600,
-    /// A process stops for a while, and goes on with all that waits for it.
+    /// A process pauses, and then handles all queued events.
     Pause "pause" 400,
-    /// A process takes its time for every event.
+    /// A process is slow to handle each event.
     Slow "slow" 300,
     /// A clock is off by up to an hour.
     Skew "skew" 1000,
@@ -81,13 +81,13 @@ kinds! {
     Coalesce "coalesce" 1000,
     /// A crash leaves part of what was being written.
     TornWrite "torn-write" 1000,
-    /// A disk takes its time, up to ten round time-outs.
+    /// A write takes up to ten round time-outs.
     SlowDisk "slow-disk" 800,
     /// A disk is full for a while.
     DiskFull "disk-full" 900,
-    /// A disk says that it could not make something durable: the process stops itself, and is started again.
+    /// A sync fails: the process stops itself, and is restarted.
     SyncError "sync-error" 10,
-    /// A disk says that something is durable which is not.
+    /// A sync reports success, but the data is not durable.
     LostSync "lost-sync" 300,
     /// One bit of a file is flipped while its process is down.
     BitRot "bit-rot" 200,
@@ -180,8 +180,7 @@ impl fmt::Display for FaultPlan {
     }
 }
 
-/// What fires one thing, a network or a disk: for each kind of fault a sequence of chance of its own, so that a run without one of them has
-/// the others as before.
+/// The random faults of one network or disk. Each kind has its own random sequence, so removing one kind leaves the others unchanged.
 #[derive(Debug)]
 pub(crate) struct RandomFaults {
     weather: FaultPlan,
@@ -242,10 +241,10 @@ impl Fired {
     }
 }
 
-/// A time in which something is wrong with some processes.
+/// An interval during which a fault affects some processes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Window {
-    /// What.
+    /// The kind of fault.
     pub kind: FaultKind,
     /// From when, in nanoseconds of virtual time.
     pub from: u64,
@@ -274,11 +273,11 @@ impl Window {
             _ => false,
         }
     }
-    /// Whether it is of this kind, and of this process, and now.
+    /// Whether it is a fault of this kind that affects `p` at `now`.
     pub fn is_of(&self, kind: FaultKind, p: usize, now: u64) -> bool {
         self.kind == kind && self.pair[0] == p && self.covers(now)
     }
-    /// Whether it is now.
+    /// Whether the interval contains `now`.
     pub fn covers(&self, now: u64) -> bool {
         (self.from..self.until).contains(&now)
     }
@@ -299,7 +298,7 @@ const LASTING: [FaultKind; 11] = [
     FaultKind::DiskFull,
 ];
 
-/// When what lasts happens in a run of n processes, up to the time `end`: the larger the share, the larger the part of the time.
+/// The intervals of lasting faults in a run of n processes, up to the time `end`. A larger share covers more of the time.
 pub fn windows(weather: &FaultPlan, seed: u64, n: usize, end: u64) -> Vec<Window> {
     let mut windows = vec![];
     for kind in LASTING.into_iter().filter(|kind| weather.share(*kind) > 0) {

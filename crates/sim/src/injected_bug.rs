@@ -1,4 +1,4 @@
-//! Bugs to inject: ways in which a run and the model can be confused, which the campaign of random algorithms has to find (`crates/canaries`).
+//! Injectable bugs in how a run is related to the model. The campaign of random algorithms has to find them (`crates/canaries`).
 
 heardof_core::bugs! {
     /// Outputs are passed on although a claim depends on whose they are.

@@ -7,12 +7,12 @@
 //! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed has some kinds of faults and not others;
 //! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
-//! * `agenda`: what will happen to whom, and when;
-//! * `run`: the storm, and then the calm in which whoever can has to decide;
+//! * `agenda`: the queue of future events;
+//! * `run`: a period with faults, then a fault-free one in which the survivors have to decide if they can;
 //! * `oracle`: every run is executed again in lock-step, and has to be an execution of the model whose properties hold;
-//! * `liveness`: who has to decide;
+//! * `liveness`: whether the survivors have to decide;
 //! * `campaign`: many seeds, and the smallest run that fails;
-//! * `traces`: one instance of a run, to be looked at.
+//! * `traces`: one instance of a run as traces, for inspection.
 //!
 //! What a run does follows from its [`Plan`] alone: a seed that fails today fails tomorrow.
 

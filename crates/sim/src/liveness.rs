@@ -7,20 +7,20 @@ use heardof_core::process::Rounds;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Sort, Value};
 
-/// Whether an algorithm never comes to an end: none of its outputs is ever there for good.
+/// Whether an algorithm runs for ever: it has no output to decide.
 pub fn endless<P: Specified>() -> bool {
     let Sort::Struct(_, sorts) = P::sort() else { return true };
     let decides = |name: &str| sorts.iter().any(|(field, sort)| *field == name && matches!(sort, Sort::Option(_)));
     !P::fields().iter().any(|field| field.output && decides(field.name))
 }
 
-/// Whether the text says that in the end something is so.
+/// Whether the algorithm has a termination property.
 pub fn terminates<P: Specified>() -> bool {
     !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
-/// Whether everybody hears the survivors and nobody else, in each round of some phase, satisfies the safety predicates and those of the good
-/// phases, whatever the coins. Then the proved bound applies, and the survivors have to decide.
+/// Checks whether the survivors have to decide. They do if some phase in which every process hears exactly the survivors satisfies the
+/// safety and liveness predicates, whatever the coins. Then the proved bound applies.
 ///
 /// # Errors
 /// Why they need not.
@@ -49,7 +49,7 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Resu
     Err(format!("{} of {n} processes survive, which does not satisfy `{reason}`", survivors.len()))
 }
 
-/// Whether a phase in which everybody hears the survivors is good; if not, the predicate that says so.
+/// Checks that a phase in which every process hears the survivors is good. The error names the violated predicate.
 fn good<P: Specified>(
     specs: &[Spec<P>],
     phase: usize,

@@ -175,15 +175,15 @@ impl<'a> Machine<'a> {
         self.steady.time(self.clock.shows(now))
     }
 
-    /// When the node is to be woken, if it wants to be: at least a microsecond from now, for what is due now has been done, up to a bound for
-    /// each event.
+    /// When the node is to be woken, if it wants to be: at least a microsecond from now, for what is due now has been done, up to a bound
+    /// for each event.
     pub fn wakes(&self, now: u64) -> Option<u64> {
         let wanted = self.member.poll_timer()?;
         Some(self.clock.reaches(now, self.steady.reading(wanted)).max(now + 1000))
     }
 
-    /// Takes what the node has to tell: records are kept while `keeps`, what is to be durable goes to the disk, alarms come back. Whether there
-    /// was anything.
+    /// Takes what the node has to tell: records are kept while `keeps`, what is to be durable goes to the disk, alarms come back. Whether
+    /// there was anything.
     pub fn outputs(&mut self, keeps: bool, log: &mut impl FnMut(u64), mut alarm: impl FnMut(InstanceId, Alarm)) -> bool {
         let mut told = false;
         while let Some((instance, output)) = self.member.poll_output() {

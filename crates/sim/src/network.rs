@@ -1,7 +1,7 @@
 //! The network of a run: what becomes of a frame.
 //!
-//! A node puts into one frame what many instances have to say. Whole frames are delayed, repeated, damaged and cut off; loss fires each message by
-//! itself, as if each had a frame of its own: what instances hear has to differ, or a run of many instances finds no more than one of a few.
+//! A frame carries messages of many instances. Delay, duplication, corruption and partitions affect whole frames, but each message is lost
+//! independently. Otherwise all instances would have the same heard-of sets, and many instances would find no more bugs than a few.
 
 use crate::chance::Chance;
 use crate::faults::{FaultKind, FaultPlan, Fired, MS, RandomFaults, Window};

@@ -1,10 +1,10 @@
 //! The oracle of every run: the lock-step model on what each process recorded.
 //!
-//! What a process went through in an asynchronous, faulty world has to be an execution of the model: in each round it heard what the senders
-//! send in that round of the model, and its state afterwards is the model's. And of that execution the properties have to hold.
+//! An asynchronous run with faults has to be an execution of the model: in each round a process received the messages that the model sends,
+//! and reached the model's state. The properties have to hold for that execution.
 //!
-//! This is [`heardof_core::trace::replay`] once more, for millions of rounds: typed states instead of texts, changed in place, and what goes to
-//! everybody is digested once.
+//! This is a faster version of [`heardof_core::trace::replay`], for millions of rounds. It uses typed states instead of strings, updates
+//! them in place, and digests a broadcast only once.
 
 mod bound;
 mod model;
@@ -29,13 +29,13 @@ use heardof_node::limits::HISTORY_ROUNDS;
 pub struct Recording {
     /// The rounds that it executed, 0, 1, 2, ..
     pub rounds: Vec<RoundRecord>,
-    /// What it was given in the round after them.
+    /// Its coin and request in the round after them.
     pub sending: Option<Sending>,
-    /// Outputs that it was told: field and value.
+    /// The outputs forwarded to it: field and value.
     pub forwarded: Vec<(String, String)>,
-    /// The rounds that it came back into after a crash.
+    /// The rounds in which it resumed after a crash.
     pub recovered: Vec<usize>,
-    /// How many outputs it had been told when it last did: it had not kept them.
+    /// How many of the forwarded outputs arrived before its last restart, and were lost in the crash.
     pub lost: usize,
 }
 
@@ -69,14 +69,14 @@ pub struct Findings {
     pub process_rounds: u64,
     /// The first difference between run and model.
     pub mismatch: Option<Mismatch>,
-    /// Properties that do not hold, with the first round after which.
+    /// The violated properties, each with the number of rounds before its first violation.
     pub broken: Vec<(&'static str, usize)>,
-    /// In the earliest round in which a survivor waits, `ready` asks for more than the survivors can say: of those who are more than
-    /// [`HISTORY_ROUNDS`] ahead nothing of it can be had any more.
+    /// In the earliest round in which a survivor waits, `ready` needs more messages than the survivors can send. A process more than
+    /// [`HISTORY_ROUNDS`] ahead no longer has its messages of that round.
     pub blocked: bool,
-    /// Safety predicates that the run does not satisfy, with the first such round: what is assumed of the network was not so.
+    /// The assumed safety predicates that the run violates, each with the first such round.
     pub outside: Vec<(&'static str, usize)>,
-    /// What was seen of the proved bound, where it was looked at.
+    /// The result of checking the proved bound, if it was checked.
     pub bound: Option<Bound>,
 }
 
@@ -110,7 +110,7 @@ impl<P: Specified> Default for Oracle<P> {
         let stage = |most: usize, spec: &Spec<P>| if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
-        // A text that cannot be read is refused by whoever registers it.
+        // An algorithm whose IR cannot be read is refused when it is registered.
         let of_outputs = P::heardof_text().map_or_else(Vec::new, |algorithm| of_outputs(&algorithm));
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         Oracle { properties, told, safety, liveness, stages, enforces }
@@ -118,7 +118,7 @@ impl<P: Specified> Default for Oracle<P> {
 }
 
 impl<P: Specified> Oracle<P> {
-    /// Judges the recordings of all processes; `inputs` are what they would have proposed, if they ever had. `alive` are those who survive.
+    /// Judges the recordings of all processes. `inputs` covers every process, even one that never proposed. `alive` marks the survivors.
     pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
         let mut found = self.replay(inputs, parameters, recordings, alive, !self.enforces);
         if found.broken.is_empty() || injected(Bug::CrashedCompared) {
@@ -196,7 +196,7 @@ struct Run<'a, P: Process> {
     old: Option<System<P>>,
     /// The heard-of sets of this round and of the one before, where predicates speak of them.
     heard: [Option<HeardOf<P>>; 2],
-    /// Who looked at the coin of the first round before it began.
+    /// The processes that read the first round's coin in `init`.
     tossed: Vec<Pid>,
     /// Where values are encoded to be digested.
     bytes: Vec<u8>,
@@ -241,8 +241,8 @@ impl<P: Specified> Run<'_, P> {
         self.oracle.properties_of(old, &self.system, &mut self.findings.broken);
     }
 
-    /// The heard-of sets of a round, of the processes that executed it; of the others one may assume that they heard what is asked for. `silent`:
-    /// for each process those who sent it nothing, and were heard doing so.
+    /// Sets the heard-of sets of the processes that executed a round; the others may be assumed to satisfy the predicates. `silent` lists,
+    /// for each process, the processes that sent it nothing but count as heard.
     fn hear(&mut self, round: usize, silent: &[Vec<Pid>]) {
         let n = self.recordings.len();
         self.heard.swap(0, 1);
@@ -276,7 +276,7 @@ impl<P: Specified> Run<'_, P> {
                 self.outside(predicate.name, round);
             }
         }
-        // Where processes may lie, the predicates speak of those who do not, and who takes no part is one of the few that may do anything.
+        // With Byzantine faults the predicates cover only honest processes, and an absent process counts as one of the faulty.
         let absent = self.recordings.iter().filter(|recording| recording.rounds.len() <= round).count();
         if matches!(P::faults(self.parameters), Faults::Byzantine { at_most } if absent > at_most) {
             self.outside("few are faulty", round);
@@ -298,9 +298,9 @@ impl<P: Specified> Run<'_, P> {
         if survivors.iter().any(|p| self.system[*p].halted()) || survivors.iter().all(has_outputs) {
             return false;
         }
-        // What those who are ahead have sent here is told by what they would send now: it is asked how many are heard, hardly what.
+        // For a process that is ahead, use the message that it would send now: `ready` mostly counts messages and rarely reads them.
         let last: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) == round).collect();
-        // Who is far ahead does not keep what it sent here.
+        // A process that is far ahead no longer has its messages of this round.
         let speakers: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) <= round + HISTORY_ROUNDS).collect();
         let waits = Waits { run: self, round, speakers: &speakers, last: &last };
         P::Rounds::visit(round % P::Rounds::len(), &mut Default::default(), waits)
@@ -352,7 +352,7 @@ impl<P: Process> RoundVisitor<P> for MayBlock {
 struct Waits<'a, 'b, P: Process> {
     run: &'a Run<'b, P>,
     round: usize,
-    /// Those who can still say what they sent in it.
+    /// The processes that can still resend their messages of this round.
     speakers: &'a [Pid],
     /// Those in the earliest round.
     last: &'a [Pid],
@@ -378,7 +378,7 @@ struct Step<'a, P: Process> {
     system: &'a mut System<P>,
     recordings: &'a [Recording],
     parameters: &'a P::Parameters,
-    /// Who has looked at its coin already.
+    /// The processes that have already read their coin.
     tossed: &'a [Pid],
     bytes: &'a mut Vec<u8>,
     round: usize,
@@ -387,7 +387,7 @@ struct Step<'a, P: Process> {
 /// What a process sends in a round.
 struct Sent<M> {
     outbox: Outbox<M>,
-    /// The digest of the message, if everybody is sent the same.
+    /// The digest of the message, if it is a broadcast.
     digest: Option<u64>,
     /// Whether it looked at its coin for it.
     tossed: bool,
@@ -404,7 +404,7 @@ impl<P: Process> Step<'_, P> {
         Mismatch { process, round: self.round, what, expected, found: format!("{found:016x}") }
     }
 
-    /// What everybody sends whom somebody heard.
+    /// The outbox of each process that some process heard.
     fn sent<R: Round<P>>(&mut self) -> Result<Vec<Option<Sent<R::Message>>>, Mismatch> {
         let (recordings, round) = (self.recordings, self.round);
         let mut sent: Vec<Option<Sent<R::Message>>> = recordings.iter().map(|_| None).collect();

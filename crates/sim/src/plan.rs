@@ -1,4 +1,4 @@
-//! What one run is: everything follows from it, again and again.
+//! The plan of a run, which determines it completely.
 
 use crate::chance::Chance;
 use crate::faults::{FaultKind, FaultPlan, MS, OF_DISKS};
@@ -7,7 +7,7 @@ use std::fmt;
 /// One run. Two runs of the same plan are the same.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Plan {
-    /// The seed of all chance.
+    /// The seed of all random choices.
     pub seed: u64,
     /// How many processes.
     pub n: usize,
@@ -15,13 +15,13 @@ pub struct Plan {
     pub slots: u64,
     /// Every process proposes a value of its own for every instance; if not, one process proposes and the others join.
     pub hostile: bool,
-    /// Every process has a disk and comes back from crashes; if not, nothing is durable and whoever crashes stays away.
+    /// Every process has a disk and recovers from crashes. Otherwise nothing is durable, and a crashed process never restarts.
     pub durable: bool,
-    /// What goes wrong.
+    /// The faults and their rates.
     pub weather: FaultPlan,
-    /// How long it does, in nanoseconds of virtual time. Then everything is healed.
+    /// How long faults are injected, in nanoseconds of virtual time.
     pub stormy: u64,
-    /// How long a process waits that sees somebody in the next round, in nanoseconds.
+    /// How long a process waits after it sees another process in the next round, in nanoseconds.
     pub grace: u64,
     /// How long a round waits, in nanoseconds.
     pub timeout: u64,
@@ -29,8 +29,8 @@ pub struct Plan {
     pub burst: u64,
     /// How long a process lets things come in before it handles them all and sends, in nanoseconds. 1: it handles each by itself.
     pub turn: u64,
-    /// How many finished instances a process remembers. If not all, nobody may be left to tell the decision, and whoever comes late has to
-    /// come to it by itself.
+    /// How many finished instances a process remembers. If fewer than all, every peer may have forgotten a decision, and a straggler has to
+    /// reach it by itself.
     pub remembers: u64,
 }
 
@@ -39,11 +39,11 @@ pub struct Plan {
 pub struct Swarm {
     /// The numbers of processes.
     pub sizes: Vec<usize>,
-    /// How many instances; fewer in large systems, so that what all hear of all has room.
+    /// How many instances. Large clusters get fewer, to limit the memory for their heard-of sets.
     pub slots: u64,
     /// The faults that there may be.
     pub allowed: Vec<FaultKind>,
-    /// Whether what is assumed of the network takes waiting for the deadline of every round.
+    /// Whether the assumed predicates require every round to wait for its deadline.
     pub synchronous: bool,
 }
 
@@ -60,8 +60,8 @@ impl Default for Swarm {
 }
 
 impl Swarm {
-    /// The plan of a seed. In most of them everybody proposes a value of its own, and in most of these much is lost: a mild run finds
-    /// nothing.
+    /// The plan of a seed. In most plans every process proposes its own value, and most of those have heavy loss, because mild runs find no
+    /// bugs.
     pub fn plan(&self, seed: u64) -> Plan {
         let mut chance = Chance::of(seed, 5000);
         let n = *chance.of_these(&self.sizes);
@@ -77,8 +77,8 @@ impl Swarm {
             // What happens to a disk shows when its process comes back.
             weather = weather.with(FaultKind::Restart, chance.between(200, 600) as u32);
         }
-        // Messages take up to a millisecond, and so do disks: whoever has the shortest time-out has to learn it.
-        // Where synchrony is assumed a round has time for two writes and two messages from the start, and processes are quick.
+        // Messages and writes each take up to a millisecond, so the shortest time-out has to adapt. If synchrony is assumed, a round has
+        // time for two writes and two messages from the start, and turns are short.
         let timeout = *chance.of_these(&[MS / 2, 5 * MS, 10 * MS, 50 * MS][2 * usize::from(self.synchronous)..]);
         let turns = if self.synchronous { [10, 10, 10, 20] } else { [if durable { 4 } else { 2 }, 2, 4, 20] };
         if timeout < MS {

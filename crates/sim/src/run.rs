@@ -1,7 +1,7 @@
 //! One run: real nodes, virtual time, one seed.
 //!
-//! First the storm, in which everything goes wrong that the plan says. Then everything is healed but for those that have crashed for good, and
-//! each of the others proposes what it has not heard of yet: whoever can decide has to decide.
+//! First the plan's faults are injected. Then all faults end, except permanent crashes, and each survivor proposes the instances that it
+//! has not heard of. The survivors then have to decide if they can.
 
 pub use crate::task::Task;
 
@@ -28,21 +28,21 @@ const SHORT: u64 = 20;
 
 /// What a few rounds take where nothing goes wrong, in nanoseconds.
 const FEW_ROUNDS: u64 = 10 * MS;
-/// How long nobody may have anything to tell before nothing more is expected, in round time-outs: who is blocked asks again after at most 32 of
-/// its own, which a slow clock makes 40.
+/// A run ends after this many round time-outs without output from any node. A blocked process repeats its request after at most 32
+/// time-outs, or 40 with a slow clock.
 const QUIET: u64 = 200;
 
-/// After so many events of nodes a storm is over, though it was to last: a few long ones would take a quarter of the time of all, and what is
-/// found in them is found in others, too.
+/// The period with faults ends early after this many node events. A few long runs would otherwise take a quarter of the total time, and
+/// find no bugs that others miss.
 const LONG: u64 = 1000;
 /// The same for each process, where there are many.
 const LONG_FOR_EACH: u64 = 100;
 
-/// After so many events of nodes a run is over, if the algorithm never is.
+/// A run of an endless algorithm ends after this many node events.
 const ENOUGH: u64 = 100;
 
-/// So many events of nodes there are once everything is healed, if nobody has to decide: those who have not go from round to round as fast as
-/// they hear each other.
+/// The limit of node events after the faults end, if no process has to decide. Undecided processes run rounds as fast as they hear each
+/// other.
 const IDLE: u64 = 300;
 
 /// How long a full disk is left alone before the next try, in nanoseconds.
@@ -53,15 +53,15 @@ const FULL: u64 = 10 * MS;
 pub struct Outcome {
     /// For each instance what the oracle says of it.
     pub findings: Vec<Findings>,
-    /// Properties that do not hold of what applications were told: of which instance, and which.
+    /// The properties that the outputs reported to applications violate, each with its instance.
     pub told: Vec<(InstanceId, &'static str)>,
-    /// Alarms of nodes: who, and which instance.
+    /// The alarms of nodes, with process and instance.
     pub alarms: Vec<(Pid, InstanceId, Alarm)>,
-    /// Disks that gave back what they never should: who, and what.
+    /// Incorrect recoveries: the process and a description.
     pub recoveries: Vec<(Pid, String)>,
-    /// Who came back and had forgotten what its disk had promised to keep; from then on nothing was recorded.
+    /// The first process that restarted without data that its disk had reported as durable. Recording stopped then.
     pub forgot: Option<Pid>,
-    /// Who survived.
+    /// For each process, whether it survived.
     pub alive: Vec<bool>,
     /// Why the survivors need not decide, if so.
     pub excuse: Option<String>,
@@ -109,7 +109,7 @@ pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, passes_on: boo
     Outcome { told, ..outcome }
 }
 
-/// Runs a plan and hands out what the processes recorded of one instance, and who survived.
+/// Runs a plan. Returns each process's recording of one instance, and whether it survived.
 pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
     recordings_with(plan, task, true, instance)
 }
@@ -269,9 +269,9 @@ impl<'a> World<'a> {
         self.until(self.plan.stormy, &|world| world.outcome.events > most);
     }
 
-    /// Everything is healed. Who has not heard of an instance proposes it now, as a log would that waits for it.
+    /// Ends all faults. Each process proposes the instances that it has not heard of, as a log that waits for them would.
     fn calm(&mut self, obliged: &dyn Fn(&[bool]) -> Result<(), String>) {
-        // Whoever is paused goes on when the pause was to end. That nobody has news before means nothing.
+        // A paused process resumes only at the planned end of its pause, so silence before then does not count.
         self.news = self.windows.drain(..).map(|window| window.until).fold(self.now, u64::max);
         self.network.heal();
         for p in 0..self.plan.n {
@@ -293,11 +293,11 @@ impl<'a> World<'a> {
         self.until(end, &|world| {
             world.now > world.news + quiet || world.machines.iter().all(|m| m.life == Life::Gone || m.member.open() == 0)
         });
-        // Who was to come back may have found its disk broken.
+        // A process that was to restart may have found its disk damaged.
         self.outcome.excuse = self.outcome.excuse.take().or_else(|| obliged(&self.alive()).err());
     }
 
-    /// Who runs or is to come back.
+    /// For each process, whether it is up or will restart.
     fn alive(&self) -> Vec<bool> {
         self.machines.iter().map(|m| m.life != Life::Gone).collect()
     }
@@ -335,7 +335,7 @@ impl<'a> World<'a> {
                     None => acts |= self.handle(p, event),
                 },
                 (Life::Down, Event::Back) => self.come_back(p),
-                // Those who wait for it propose again.
+                // Retry the proposal until the process has restarted.
                 (Life::Down, event @ Event::Propose(..)) => self.postpone(self.now + self.plan.timeout, p, event),
                 _ => {}
             }
@@ -450,7 +450,7 @@ impl<'a> World<'a> {
         self.windows.iter().any(|w| w.is_of(kind, p, self.now))
     }
 
-    /// Takes what a node has to tell, what it sends, and when it wants to be woken. Whoever is doomed gets no further than that.
+    /// Takes a node's outputs, frames and timer. A pending crash takes effect during these steps.
     fn drain(&mut self, p: usize) {
         let crash = self.machines[p].crash.take();
         if let Some(Crash { frames: None, back: back @ Some(_) }) = crash {
@@ -463,7 +463,7 @@ impl<'a> World<'a> {
             self.news = self.news.max(self.now);
         }
         self.outcome.log = digest;
-        // Who stays away is judged by all that it went through: its application may have been told a decision in this very event.
+        // A process that never restarts is judged by its full recording: its application may have received a decision in this event.
         if let Some(Crash { frames: None, back }) = crash {
             return self.crash(p, back);
         }
@@ -534,7 +534,7 @@ fn is_expected(event: &Event, machine: &Machine<'_>, now: u64, healed: bool) -> 
         (Life::Gone, _) | (Life::Up, Event::Back) => false,
         (Life::Up, Event::Timer) => machine.armed == now,
         (Life::Up, Event::Written(life)) => *life == machine.crashes,
-        // One that comes in with the last turn of the storm.
+        // Ignore a crash that was scheduled in the last turn before the faults ended.
         (Life::Up, Event::Crash(_)) => !healed,
         (Life::Up, _) | (Life::Down, Event::Back) => true,
         (Life::Down, event) => healed && matches!(event, Event::Propose(..)),

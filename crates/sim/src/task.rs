@@ -12,7 +12,7 @@ pub struct Task<P: Process> {
     pub inputs: Vec<Vec<P::Input>>,
     /// The parameters of all instances.
     pub parameters: P::Parameters,
-    /// What applications are told while it runs: which instance, whose application, the outputs.
+    /// The decisions reported to applications during the run: instance, process and outputs.
     pub told: RefCell<Vec<(InstanceId, Pid, P)>>,
 }
 

@@ -1,4 +1,4 @@
-//! What applications are told, judged by itself: all that one could test who had no recordings and no model.
+//! Judges only the outputs reported to applications: a black-box test, without recordings or the model.
 
 use crate::oracle::Oracle;
 use crate::task::{Task, is_true};
@@ -8,8 +8,8 @@ use heardof_core::spec::Specified;
 use heardof_core::{Context, Phase, Pid, Set, System};
 use heardof_node::InstanceId;
 
-/// The properties that do not hold of the outputs that applications were told, instance by instance. These properties speak of nothing but what
-/// was proposed and outputs that never change once they are set, so it does not matter when who was told.
+/// The properties that the reported outputs violate, by instance. These properties depend only on inputs and on outputs that never change
+/// once set, so the time of each report does not matter.
 pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>) -> Vec<(InstanceId, &'static str)> {
     let (told, parameters, mut broken) = (task.told.borrow(), &task.parameters, vec![]);
     let instances: Set<InstanceId> = told.iter().map(|(instance, ..)| *instance).collect();
@@ -48,7 +48,7 @@ mod tests {
 
     #[test]
     fn what_is_told_is_judged_by_itself() {
-        // Two instances; who is told what of which.
+        // Two instances. Each entry is an instance, a process and its decision.
         let judged = |told: &[(u64, usize, u64)]| {
             let told = told.iter().map(|(instance, p, v)| (*instance, Pid::new(*p), OneThirdRule { x: 9, decision: Some(*v) }));
             let task = Task { inputs: vec![vec![1, 2, 2]; 2], parameters: (), told: told.collect::<Vec<_>>().into() };

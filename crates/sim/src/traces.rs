@@ -9,7 +9,7 @@ use heardof_core::Pid;
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Trace};
 
-/// Runs a plan again, and returns a trace for each process, and who survived. How a trace ends is not recorded.
+/// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is not recorded.
 pub fn traces<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>) {
     let task = choices.task(plan);
     let (recorded, alive) = recordings_with(plan, &task, choices.passes_on, instance);

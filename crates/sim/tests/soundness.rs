@@ -48,7 +48,7 @@ fn each_process_draws_its_own_ticket() {
     assert_eq!(fails::<ticket::Ticket>(&[FaultKind::Loss]), []);
 }
 
-/// The liveness predicate that was published for LastVoting lets followers be deaf: whoever has not decided misses the bound.
+/// The published liveness predicate of LastVoting allows followers to hear nothing, so an undecided one misses the bound.
 #[test]
 fn a_bound_that_does_not_hold_is_missed() {
     let swarm = Swarm::default();

@@ -1,4 +1,4 @@
-//! Runs in which somebody once waited for ever, as small as they were made. Each has to end now.
+//! Shrunk regression runs in which a process could wait for ever. Each has to end.
 
 use crate::programs::program;
 use heardof_algorithms::{PbftNormal, SlotVoting, UniformVoting, Ute};
@@ -57,7 +57,8 @@ fn some_who_never_heard_the_sender() {
     ends::<PbftNormal<u64>>(&[(FaultKind::Loss, 671), (FaultKind::Pause, 397), (FaultKind::Drift, 225), (FaultKind::Coalesce, 836)], plan);
 }
 
-/// A storm that is over after a thousand events, while somebody is to be paused, with a write under way, for far longer than others wait for news.
+/// The faults end after a thousand events, while a process with a write under way stays paused for far longer than the run tolerates
+/// silence.
 #[test]
 fn one_that_is_paused_when_a_long_storm_is_over() {
     for seed in [22, 25, 26, 55] {

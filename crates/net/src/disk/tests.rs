@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::Rc;
 
-/// The file of a log, and how its disk fails. Whoever holds the other end may change that.
+/// The file of a log, and how its disk fails. The test can change that through a shared handle.
 pub(crate) struct Fails {
     file: File,
     synced: u64,

@@ -31,7 +31,7 @@ fn hears(transport: &mut Transport, cluster: &Cluster) -> bool {
     heard
 }
 
-/// Once it was lost, with the time-out of a round: those who follow a leader speak with each other only when it is gone.
+/// Losing the first frame costs a round time-out: followers first talk to each other when their leader is gone.
 #[test]
 fn what_is_said_first_is_heard() {
     let frame = |cluster, sender| wire::frame(&Header { cluster, fingerprint: 1, sender: Pid::new(sender) }, &[]);

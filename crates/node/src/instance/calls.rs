@@ -1,4 +1,4 @@
-//! Typed calls into an algorithm: what happens in one round with its message type known.
+//! Calls into the algorithm, as visitors that know the message type of the round.
 
 use super::Extra;
 use crate::InstanceId;
@@ -13,29 +13,29 @@ use heardof_core::{Context, Datum, Mailbox, Map, Outbox, Pid, Pool};
 use std::cell::Cell;
 use std::sync::Arc;
 
-/// What a process of `P` sees.
+/// The context of a process of `P`.
 pub(crate) type ContextOf<P> = Context<<P as State>::Parameters, <P as State>::Request>;
 /// The mailboxes of a phase of `P`.
 pub(crate) type Boxes<P> = <<P as Process>::Rounds as Rounds<P>>::Boxes;
 /// Their spare memory.
 pub(crate) type Pools<P> = <<P as Process>::Rounds as Rounds<P>>::Pools;
-/// What was sent, encoded.
+/// An outbox with encoded messages.
 pub(crate) type Encoded = Outbox<Arc<[u8]>>;
 
-/// What a panic says.
+/// The message of a panic.
 pub(crate) fn message(payload: &(dyn std::any::Any + Send)) -> String {
     let text = payload.downcast_ref::<String>().cloned().or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
     text.unwrap_or_else(|| "no message".to_string())
 }
 
-/// What `ready` said, given whether everybody was heard.
+/// The result of `ready`, combined with whether all processes were heard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asked {
-    /// Leave now: the round says so, or lets the clock decide and there is nobody left to wait for.
+    /// Leave now: `ready` returned `GoAhead`, or it waits for the deadline and all processes were heard.
     Go,
     /// Leave at the deadline or to catch up.
     Wait,
-    /// The same, if so many are known to be here.
+    /// Like `Wait`, but only once this many processes are known to have reached the round.
     Sync(u32),
     /// Do not leave.
     Block,
@@ -49,13 +49,13 @@ impl Asked {
             Progress::Block if !injected(Bug::BlockIgnored) => Asked::Block,
             Progress::Deadline | Progress::Sync(_) if mailbox.len() == ctx.n() => Asked::Go,
             Progress::Deadline | Progress::Block => Asked::Wait,
-            // More than there can be is more than there are.
+            // Saturating changes nothing: no cluster has that many processes.
             Progress::Sync(k) => Asked::Sync(u32::try_from(k).unwrap_or(u32::MAX)),
         }
     }
 }
 
-/// Sends, hears oneself, asks `ready`.
+/// Enters a round: calls `send`, delivers the process's message to itself, and calls `ready`.
 pub(crate) struct Enter<'a, P: Process> {
     pub(crate) id: InstanceId,
     pub(crate) round: u64,
@@ -63,23 +63,23 @@ pub(crate) struct Enter<'a, P: Process> {
     pub(crate) ctx: &'a ContextOf<P>,
     pub(crate) extra: &'a mut Option<Box<Extra<P>>>,
     pub(crate) shared: &'a mut Shared,
-    /// Who is asked for the decision if this round sends them nothing.
+    /// The processes to ask for the decision if this round sends them no message.
     pub(crate) asks: Asks,
 }
 
-/// Whom a process asks when it enters a round. Whoever is asked learns, too, how far it is, and follows.
+/// The processes to ask for the decision on entering a round. They also learn the sender's round, and catch up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asks {
-    /// Nobody: all goes well.
+    /// None: the normal case.
     Nobody,
-    /// Those who were not heard in the last round, which was left at its deadline.
+    /// The processes not heard in the previous round, which ended at its deadline.
     Unheard,
-    /// Everybody: a round of the last phase was left without having heard enough.
+    /// All: a round of the previous phase ended before enough processes were heard.
     Everybody,
 }
 
 impl<P: Process> Enter<'_, P> {
-    /// To another process, or to oneself; nobody else is there.
+    /// Sends to another process or to this one. A message to an id outside the cluster is dropped.
     #[inline]
     fn direct<M: Value>(&mut self, to: Pid, message: M, mailbox: &mut Mailbox<M>, pool: &mut Pool<M>) -> Result<(), TooLarge> {
         if to == self.ctx.id() {
@@ -113,7 +113,7 @@ impl<P: Process> Enter<'_, P> {
             unheard.clear();
             unheard.extend(self.shared.others());
         }
-        // A message of a later round asks as well; who is not sent one is asked, for it may have retired.
+        // A message of a later round also acts as a request. A process that gets none is asked explicitly, because it may have retired.
         for q in unheard.iter().filter(|q| outbox.message_to(**q).is_none()) {
             self.shared.send(*q, SectionKind::Ask, self.id, self.round, &[]);
         }
@@ -169,15 +169,15 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     }
 }
 
-/// What becomes of a message.
+/// The result of delivering a message.
 pub(crate) enum Heard {
     /// It is in its mailbox.
     Yes,
-    /// It is, and `ready` was asked.
+    /// It is in its mailbox, and `ready` was called.
     Asked(Asked),
     /// Its sender was heard already.
     Duplicate,
-    /// It is no value of the round's message type.
+    /// It cannot be decoded as the round's message type.
     Malformed,
 }
 
@@ -188,7 +188,7 @@ pub(crate) struct Hear<'a, P: Process> {
     pub(crate) state: &'a P,
     pub(crate) ctx: &'a ContextOf<P>,
     pub(crate) shared: &'a mut Shared,
-    /// Whether it is a message of the current round, and `ready` is to be asked.
+    /// Whether to call `ready`, because the message belongs to the current round.
     pub(crate) asks: bool,
 }
 
@@ -207,7 +207,7 @@ impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
     }
 }
 
-/// Asks `ready` again.
+/// Calls `ready` again.
 pub(crate) struct Ask<'a, P: Process>(pub(crate) &'a P, pub(crate) &'a ContextOf<P>, pub(crate) &'a mut Shared);
 
 impl<P: Process> PooledVisitor<P> for Ask<'_, P> {
@@ -225,7 +225,7 @@ pub(crate) enum Why {
     CatchUp,
 }
 
-/// Executes `update` and gives the mailbox back; false, and nothing is done, if `ready` says `Block`.
+/// Calls `update` and returns the mailbox to its pool. If `ready` returns `Block`, does nothing and yields false.
 pub(crate) struct Leave<'a, P: Process> {
     pub(crate) state: &'a mut P,
     pub(crate) ctx: &'a ContextOf<P>,
@@ -240,7 +240,7 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> bool {
         let Leave { state, ctx, shared, why } = self;
         let by_deadline = why == Why::Deadline;
-        // Asked a second time, apart from the decision to leave: what must not happen is watched, not believed.
+        // A run-time check, independent of the decision to leave: a blocked round must never end.
         if R::may_block() && Asked::of::<P, R>(state, mailbox, ctx, shared) == Asked::Block {
             return false;
         }
@@ -257,14 +257,14 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
     }
 }
 
-/// The digest of a value, in memory that is there already.
+/// The digest of a value, using `memory` as a scratch buffer.
 pub(crate) fn digest_in<T: Value>(memory: &mut Vec<u8>, value: &T) -> u64 {
     memory.clear();
     value.encode(memory);
     digest_bytes(memory)
 }
 
-/// What is wanted of a round after its deadline, or for a recording.
+/// Saves the data that is needed after `update`: the processes missing at a deadline, the old outputs, and the heard-of set.
 #[cold]
 #[inline(never)]
 fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, shared: &mut Shared, by_deadline: bool) {
@@ -279,14 +279,14 @@ fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, shared: &mu
     }
 }
 
-/// Notes who has not been heard.
+/// Stores the processes not heard in `shared.unheard`.
 fn miss<M>(mailbox: &Mailbox<M>, shared: &mut Shared) {
     let others = shared.others();
     shared.unheard.clear();
     shared.unheard.extend(others.filter(|q| !mailbox.has_heard(*q)));
 }
 
-/// The same in a round that lasts.
+/// Calls `miss` for a round that has not ended.
 pub(crate) struct Miss<'a>(pub(crate) &'a mut Shared);
 
 impl<P: Process> PooledVisitor<P> for Miss<'_> {
@@ -306,7 +306,7 @@ impl<P: Process, F: FnMut(Pid)> PooledVisitor<P> for Senders<F> {
     }
 }
 
-/// Gives a mailbox back.
+/// Returns a mailbox to its pool.
 pub(crate) struct GiveBack;
 
 impl<P: Process> PooledVisitor<P> for GiveBack {
@@ -317,7 +317,7 @@ impl<P: Process> PooledVisitor<P> for GiveBack {
     }
 }
 
-/// The output fields of a state, for those who are told them as untyped values.
+/// The output fields of a state, as untyped values.
 pub(crate) fn outputs<P: Process>(state: &P) -> Vec<(&'static str, Datum)> {
     let datum = state.to_datum();
     P::fields().into_iter().filter(|f| f.output).filter_map(|f| Some((f.name, datum.field(f.name)?.clone()))).collect()

@@ -16,7 +16,7 @@ use heardof_core::trace::{End, Record};
 use heardof_core::value::Value;
 
 impl<P: Process> Instance<P> {
-    /// The instance ends; stragglers are told what it was told, or its own state.
+    /// Retires the instance. It answers stragglers with the state that it adopted, or else with its own.
     pub(super) fn retire(&mut self, turn: &mut Turn<'_, P>, end: End) {
         if !injected(Bug::PlaceStays) {
             self.give_back(turn.pools);
@@ -24,7 +24,7 @@ impl<P: Process> Instance<P> {
         self.retire_empty(turn, end);
     }
 
-    /// The same where all mailboxes are empty: the next instance in this place must not find messages of this one.
+    /// Like `retire`, but all mailboxes must be empty already, or the next instance in this place would see their messages.
     pub(super) fn retire_empty(&mut self, turn: &mut Turn<'_, P>, end: End) {
         self.life = Life::Retired;
         let told = self.extra.take().map(|extra| {
@@ -54,7 +54,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Its decision does not suffice for others, so it takes part in the phases that they begin.
+    /// Changes from decided to helping: the decision does not suffice for others, so the instance takes part in the phases that they begin.
     pub(super) fn stay_to_help(&mut self, turn: &mut Turn<'_, P>) {
         if let Life::Decided(event) = self.life {
             self.life = Life::Helping(event);
@@ -70,7 +70,7 @@ impl<P: Process> Instance<P> {
         extra.remind_at = turn.now.saturating_add(extra.remind_every);
     }
 
-    /// When it tells once more that it has finished.
+    /// When it next announces that it has finished.
     pub(super) fn reminds_at(&self) -> u64 {
         self.extra.as_ref().map_or(u64::MAX, |extra| extra.remind_at)
     }
@@ -96,7 +96,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Its last round and its outputs, if it needs nothing else any more.
+    /// Its last round and its outputs, if it is retired and sends no farewells.
     #[inline]
     pub(crate) fn for_archive(&mut self, shared: &Shared) -> Option<(u64, &mut P)> {
         if self.life != Life::Retired || shared.config.farewell {
@@ -110,7 +110,7 @@ impl<P: Process> Instance<P> {
         self.extra.as_ref().is_some_and(|extra| extra.finished.get(q.index()) == Some(&true))
     }
 
-    /// Tells everybody who is not known to have finished, ever less often.
+    /// Sends the decision to each process not known to have finished, at growing intervals.
     pub(super) fn remind(&mut self, turn: &mut Turn<'_, P>) {
         if self.reminds_at() > turn.now {
             return;
@@ -126,7 +126,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// The other processes that are not known to have finished. Known is only what farewells said.
+    /// The other processes that are not known, from their farewells, to have finished.
     pub(crate) fn unfinished(&self) -> impl Iterator<Item = Pid> {
         let me = self.ctx.id();
         Pid::all(self.ctx.n()).filter(move |q| *q != me && !self.has_finished(*q))
@@ -149,7 +149,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Whether so many processes tell these outputs that one of them does not lie.
+    /// Notes a claimed decision. Returns whether enough processes claim these outputs that one of them is honest.
     fn vouched(&mut self, from: Pid, theirs: &P) -> bool {
         if self.faulty == 0 {
             return true;

@@ -1,4 +1,4 @@
-//! What comes in for an instance: messages of its round, of later rounds, of rounds it has left; questions of blocked peers.
+//! How an instance handles messages of its current, later and earlier rounds, and requests from blocked peers.
 
 use super::calls::{Asked, Hear, Heard, Senders};
 use super::life::Life;
@@ -10,8 +10,7 @@ use heardof_core::Pid;
 use heardof_core::process::{Process, Rounds};
 
 impl<P: Process> Instance<P> {
-    /// A section that belongs to this instance. False: all that happened is that a mailbox has one message more, or not even that. Then its
-    /// timer is set as it was, and it goes on.
+    /// Handles a section for this instance. Returns false if at most a mailbox changed, so that the timer and the status are as before.
     #[inline(always)]
     pub(crate) fn section(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) -> bool {
         if self.life.is_in_round() && section.kind == SectionKind::Message && section.round == self.round {
@@ -39,7 +38,7 @@ impl<P: Process> Instance<P> {
         round == self.round || injected(Bug::LateCounts) && round < self.round || injected(Bug::EarlyCounts) && round > self.round
     }
 
-    /// A message of the current round; whether more happened than that it was heard.
+    /// Handles a message of the current round. Returns false if at most the mailbox changed.
     #[inline(always)]
     fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) -> bool {
         let noted = self.extra.is_some() || self.faulty > 0;
@@ -50,7 +49,7 @@ impl<P: Process> Instance<P> {
         let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running };
         match P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, hear) {
             Heard::Yes => {}
-            // It waits for its timer, unless that was before: a round that was blocked until now may be late.
+            // Wait for the timer, unless the deadline has passed while the round was blocked.
             Heard::Asked(Asked::Wait) if !self.clock.expired(turn.now) && self.lead <= self.round => {}
             Heard::Asked(asked) => {
                 self.run(turn, Some(asked));
@@ -62,11 +61,11 @@ impl<P: Process> Instance<P> {
         noted
     }
 
-    /// A message of another round, or a question.
+    /// Handles a message of another round, or a request.
     fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: SectionKind, section: &Section<'_>) {
         let round = section.round;
         if turn.shared.passes_on::<P>() && matches!(self.life, Life::Helping(_)) && (kind != SectionKind::Message || round > self.round) {
-            // One of several who say the same, perhaps: then that is enough, and else this process takes part again.
+            // If enough processes send the same decision, the straggler adopts it. Otherwise this instance helps in its rounds.
             self.decision_for(turn.shared, from).send(turn.shared, from);
         }
         match kind {
@@ -86,7 +85,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// A message of a later round: into its mailbox if that is of this phase, else to the side.
+    /// Stores a message of a later round: in its mailbox if the round is in this phase, otherwise with the early messages.
     fn keep(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, payload: &[u8]) {
         let k = u64::from(self.k) + (round - self.round);
         let k = if injected(Bug::PhasesMixed) { k % P::Rounds::len() as u64 } else { k };
@@ -103,7 +102,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// A phase begins: what came early for its rounds goes into their mailboxes.
+    /// At the start of a phase, moves the early messages for its rounds into their mailboxes.
     #[cold]
     #[inline(never)]
     pub(super) fn take_early(&mut self, turn: &mut Turn<'_, P>) {
@@ -115,12 +114,12 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// `from` is in `round` at least; whether that may let this process leave its round.
+    /// Notes that `from` has reached `round`. Returns whether that may let this process leave its round.
     #[inline]
     fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
         let tracked = self.extra.as_ref().is_some_and(|extra| !extra.reached.is_empty());
         if self.faulty == 0 && !tracked {
-            // One witness is enough, and nobody counts who is where.
+            // One witness is enough, and the rounds of individual processes are not tracked.
             if round <= self.lead || round <= self.round {
                 return round > self.round;
             }
@@ -144,7 +143,7 @@ impl<P: Process> Instance<P> {
         if round > self.round {
             let mut claims = reached.clone();
             let witnesses = usize::from(self.faulty);
-            // The (f+1)-th highest claim: at least one of those who made it, or a higher one, does not lie.
+            // The (f+1)-th highest claim: at least one honest process has claimed this round or a later one.
             if witnesses < claims.len() {
                 let (_, claim, _) = claims.select_nth_unstable_by(witnesses, |a, b| b.cmp(a));
                 self.lead = claim.saturating_sub(1);
@@ -153,8 +152,8 @@ impl<P: Process> Instance<P> {
         true
     }
 
-    /// How many processes are known to be at this round or later, this one included. From the first question on, everybody who is
-    /// heard of is noted; until then, mailboxes know it.
+    /// How many processes, including this one, are known to have reached this round. The first call reads that from the mailboxes and
+    /// starts tracking every sender's round.
     #[cold]
     #[inline(never)]
     pub(super) fn here(&mut self, turn: &mut Turn<'_, P>) -> usize {
@@ -185,7 +184,7 @@ impl<P: Process> Instance<P> {
                 }
             }
             None if round < self.round => turn.shared.counters.pulls_too_old += 1,
-            // It is ahead of us: it will be sent the message when we get there.
+            // The peer is ahead, and gets the message when this process reaches that round.
             None => {}
         }
     }

@@ -1,4 +1,4 @@
-//! What an instance writes down of its rounds, for a replay and for people.
+//! What an instance reports about its rounds, for replay and for display.
 
 use super::Instance;
 use super::calls::{digest_in, outputs};
@@ -9,7 +9,7 @@ use heardof_core::trace::{Record, RoundRecord, Sending};
 use heardof_core::value::Value;
 
 impl<P: Process> Instance<P> {
-    /// Writes down what the round that ends was.
+    /// Emits the trace record of the round that is ending.
     #[cold]
     #[inline(never)]
     pub(super) fn record(&mut self, shared: &mut Shared) {
@@ -20,7 +20,7 @@ impl<P: Process> Instance<P> {
         shared.emit(self.id, Output::Record(Record::Round(record)));
     }
 
-    /// Tells how outputs changed in the round that ends.
+    /// Reports the outputs that changed in the round that is ending.
     #[cold]
     #[inline(never)]
     pub(super) fn changes(&mut self, shared: &mut Shared) {
@@ -37,7 +37,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// What is sent may depend on chance or on the application: written down before, for the round may never be finished.
+    /// Records the coin and the request on entering a round: the messages may depend on them, and the round may never end.
     #[cold]
     #[inline(never)]
     pub(super) fn record_entry(&mut self, shared: &mut Shared) {

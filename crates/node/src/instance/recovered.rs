@@ -1,13 +1,13 @@
-//! What an instance must not forget when its process crashes, and how it comes back.
+//! The durable record of an instance, and its recovery after a crash.
 //!
 //! ```text
 //! record   parameters | coin u8 | request | state | messages u8 | message ..    (canonical bytes; the rounds that may block only)
 //! message  round u64 | kind u8 (0 silent, 1 to all, 2 to one, 3 to each) | content
 //! ```
 //!
-//! The state alone is not enough: what a round sends may depend on the coin and on the application's request, and a process that comes
-//! back must say the same again, or two processes hear different things of it. A blocked peer may still miss what was sent in the last
-//! rounds; nobody else can send it.
+//! The state alone is not enough. A round's messages may depend on the coin and on the application's request, and a restarted process must
+//! send the same messages again, or two peers would receive different ones. Also, a blocked peer may still need the messages of recent
+//! rounds, which no other process can send.
 
 use super::calls::Encoded;
 use super::life::{Awaits, Life};
@@ -21,7 +21,7 @@ use heardof_core::value::{DecodeError, Value, decode_all, take};
 use heardof_core::{Context, Map, Outbox, Phase, Pid};
 use std::collections::VecDeque;
 
-/// What a record says.
+/// A decoded record.
 pub(crate) struct Remembered<P: Process> {
     parameters: P::Parameters,
     coin: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Remembered<P: Process> {
     history: History,
 }
 
-/// What was sent in rounds that may block.
+/// The messages sent in rounds that may block.
 pub(crate) type History = VecDeque<(u64, Encoded)>;
 
 impl<P: Process> Remembered<P> {
@@ -46,7 +46,7 @@ impl<P: Process> Remembered<P> {
     }
 }
 
-/// What is remembered of an instance that is over: enough to answer stragglers.
+/// The record of a retired instance: enough to answer stragglers.
 pub(crate) struct Ended<P: Process> {
     parameters: P::Parameters,
     outputs: P,
@@ -88,7 +88,7 @@ fn write_outbox(outbox: &Encoded, out: &mut Vec<u8>) {
 
 fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
     let bytes = |input: &mut &[u8]| {
-        // A length beyond memory is one beyond the input.
+        // A length that overflows `usize` also exceeds the input, so `take` fails.
         let length = usize::try_from(u64::decode(input)?).unwrap_or(usize::MAX);
         Ok(take(input, length)?.into())
     };
@@ -108,7 +108,7 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
 }
 
 impl<P: Process> Initial<P> {
-    /// An instance that comes back into `round`, and the messages of the last rounds that may block.
+    /// An instance recovered into `round`, and its messages of the most recent rounds that may block.
     pub(crate) fn recovered(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
         let Remembered { parameters, coin, request, state, history } = remembered;
         let mut initial = Initial::with(shared, round, parameters, state);
@@ -116,21 +116,21 @@ impl<P: Process> Initial<P> {
         (initial, if injected(Bug::DebtsForgotten) { History::new() } else { history })
     }
 
-    /// An instance that is over.
+    /// An instance that had retired before the crash.
     pub(crate) fn retired(shared: &mut Shared, Ended { parameters, outputs }: Ended<P>) -> Self {
         Initial::with(shared, 0, parameters, outputs)
     }
 
     pub(crate) fn with(shared: &mut Shared, round: u64, parameters: P::Parameters, state: P) -> Self {
         let (me, n, phase) = (shared.config.me, shared.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
-        // A panic here is one before there is an instance.
+        // No instance exists yet, so a panic here is handled like one in `init`.
         let (coordinator, faulty) = shared.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
         Initial { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters), faulty }
     }
 }
 
 impl<P: Process> Instance<P> {
-    /// Everything that [`Remembered::read`] wants to know, before this round is entered.
+    /// Encodes the record for [`Remembered::read`], before the current round is entered.
     pub(super) fn remember(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(128);
         self.ctx.parameters().encode(&mut out);
@@ -147,7 +147,7 @@ impl<P: Process> Instance<P> {
         out
     }
 
-    /// It waits before `round`, as it did when its record became durable.
+    /// Makes the instance wait before `round`, as it did when its record became durable.
     pub(crate) fn recover_into(&mut self, round: u64, history: History) {
         let round = round + u64::from(injected(Bug::RoundAhead));
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
@@ -157,12 +157,12 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// It has not entered a round yet, and will enter this one first.
+    /// Sets the first round of an instance that has not entered one yet.
     pub(crate) fn skip_to(&mut self, round: u64) {
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
     }
 
-    /// It is over, as it was: it answers stragglers, and the application is told what was decided.
+    /// Restores a retired instance, which answers stragglers, and reports its result to the application again.
     pub(crate) fn recover_retired(&mut self, app: &mut dyn App<P>) {
         self.life = Life::Retired;
         if self.state.settled() {

@@ -23,7 +23,7 @@ use heardof_core::process::{Process, Rounds};
 use heardof_core::trace::End;
 
 impl<P: Process> Instance<P> {
-    /// Executes the rounds that may be left, at most [`ROUNDS_PER_EVENT`] of them; `asked` is what the current one says.
+    /// Executes rounds as long as they may be left, at most [`ROUNDS_PER_EVENT`]. `asked` is the result of `ready` for the current round.
     #[inline]
     pub(super) fn run(&mut self, turn: &mut Turn<'_, P>, mut asked: Option<Asked>) {
         for k in 0..ROUNDS_PER_EVENT {
@@ -69,13 +69,13 @@ impl<P: Process> Instance<P> {
         if self.clock.expired(turn.now) && !injected(Bug::DeadlineIgnored) {
             return Some(Why::Deadline);
         }
-        // Two rounds ahead is too late for grace.
+        // There is no grace period if another process is two or more rounds ahead.
         let follows = self.lead > self.round + 1 || self.lead > self.round && self.clock.may_follow(turn.now);
         follows.then_some(Why::CatchUp)
     }
 
-    /// The round ends; what the next one says, if it was entered. Not inlined: most events take one step, and in a loop the compiler
-    /// would prepare for many.
+    /// Ends the round. Returns the result of `ready` for the next one, if that was entered. Not inlined: most events take one step, and
+    /// inside the loop the compiler would optimise for many.
     #[inline(never)]
     fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
         let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
@@ -120,10 +120,10 @@ impl<P: Process> Instance<P> {
         if injected(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
     }
 
-    /// Whether the round that has ended, or the phase that begins, is one that the application keeps.
+    /// Whether the application has to persist the state now: after one of `rounds`, or before a new phase.
     fn votes(&self, rounds: u8) -> bool {
         let last = if self.k == 0 { P::Rounds::len() - 1 } else { usize::from(self.k) - 1 };
-        // Whoever has decided speaks no more.
+        // The state of a decided instance is not persisted: it casts no more votes.
         self.round > 0 && !self.state.settled() && (self.k == 0 || rounds >> last & 1 == 1)
     }
 
@@ -140,16 +140,16 @@ impl<P: Process> Instance<P> {
             turn.shared.counters.decided += 1;
             turn.app.decided(self.id, &self.state, None);
         }
-        // Not in the middle of a phase: the others may yet need what this process says in it.
+        // Finish only at the end of a phase: the others may still need this process's messages in it.
         if !self.is_undecided() && self.k == 0 && self.round > 0 && turn.shared.config.retire_when_decided {
-            // Nobody believes one process alone where some may lie; so those who have not decided need its messages.
+            // Undecided processes need its messages if outputs are not forwarded, or if processes may lie and one alone is not believed.
             if !turn.shared.passes_on::<P>() || self.faulty > 0 {
                 self.stay_to_help(turn);
                 return self.enter(turn, by_deadline);
             }
             let end = End::Retired(self.round as usize);
-            // At the end of a phase mailboxes are empty: what is early for the next phase waits elsewhere. A parked instance has let
-            // some in since; with `votes` none is parked that has decided.
+            // At the end of a phase the mailboxes are empty, because early messages of the next phase are stored elsewhere. But a parked
+            // instance may have received some while it waited. With `votes`, a decided instance is never parked.
             if turn.shared.config.park {
                 self.retire(turn, end)
             } else {
@@ -162,7 +162,7 @@ impl<P: Process> Instance<P> {
 
     #[inline(always)]
     fn enter(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
-        // Persist before send, seen from here: a parked instance has no business with the network.
+        // Persist before send: a parked instance must not send.
         assert!(self.life.is_in_round(), "an instance enters a round when its state is durable");
         if turn.shared.run(Doing::Halted, || self.state.halted()) {
             if turn.shared.config.tell {
@@ -177,15 +177,15 @@ impl<P: Process> Instance<P> {
         if !turn.shared.config.park {
             self.advance_context(turn);
         }
-        // Who goes on for ever has all the time there is.
+        // An instance that does not retire when decided may run for ever, so its round number must not raise the time-out.
         let patience = if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
         self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }
         let asks = match by_deadline {
-            // Rounds in which one waits for nobody are soon over, and may say nothing: without this, two processes could begin each phase a
-            // time-out apart for ever.
+            // Rounds that wait for no message end at once and may send nothing. Without this request, two processes could begin every phase
+            // one time-out apart for ever.
             _ if self.k == 0 && self.clock.take_cut_short() => Asks::Everybody,
             true => Asks::Unheard,
             false => Asks::Nobody,
@@ -211,7 +211,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// What the process sees in a round after the first.
+    /// Updates the context (phase, coordinator, coin, request) for each round after the first.
     #[inline(always)]
     fn advance_context(&mut self, turn: &mut Turn<'_, P>) {
         if self.round == 0 {

@@ -1,4 +1,4 @@
-//! Instances that come back after a crash.
+//! Recovery of instances after a crash.
 
 use super::{InstanceId, Node, Start};
 use crate::app::App;
@@ -12,19 +12,19 @@ use heardof_core::process::Process;
 use heardof_core::trace::Record;
 use heardof_core::value::DecodeError;
 
-/// What an instance comes back as.
+/// The decoded log entry of an instance.
 enum Stored<P: Process> {
     Round(u64, Remembered<P>),
     Retired(Ended<P>),
 }
 
 impl<P: Process> Node<P> {
-    /// An instance comes back as it was when `entry` became durable: into its round, where it says once more what it had said in it, or
-    /// among the finished, and then the application is told its outputs again. To be called for every entry that
+    /// Restores an instance as it was when `entry` became durable. It enters its round again and resends that round's messages; or, if it
+    /// had retired, it reports its outputs to the application again. Call this for every entry that
     /// [`storage::recover`](crate::storage::recover) found, before [`handle_start`](Node::handle_start).
     ///
     /// # Errors
-    /// If it cannot come back. The process must not take part without it: it may have said what it does not know any more.
+    /// If the instance cannot be restored. The process must then not take part, because it could contradict its earlier messages.
     pub fn recover(&mut self, instance: InstanceId, entry: &Entry, app: &mut dyn App<P>) -> Result<(), RecoverError> {
         if self.index.get(instance).is_some() {
             return Err(RecoverError::Known { instance });
@@ -63,8 +63,8 @@ impl<P: Process> Node<P> {
         self.init_panic.take().map_or(Ok(()), |what| Err(RecoverError::Panic { instance, what }))
     }
 
-    /// The application starts an instance that has run before, in another life of this process: it enters `round` with this state, once that is
-    /// durable. See [`Config::votes`](crate::Config::votes).
+    /// Resumes an instance that ran before this process restarted. It enters `round` with this state, once that is durable. See
+    /// [`Config::votes`](crate::Config::votes).
     ///
     /// # Errors
     /// Those of [`handle_propose`](Node::handle_propose).
@@ -79,8 +79,8 @@ impl<P: Process> Node<P> {
         self.begin_instance(now, instance, app, |shared| (Initial::with(shared, round, parameters, state), Start::In(round)))
     }
 
-    /// The application starts an instance whose rounds before `round` are of no use, for whoever leads them is gone. This process executes them as if others were further,
-    /// and waits for no messages: in the last of them, not for long.
+    /// Starts an instance whose rounds before `round` are useless because their coordinator is gone. The process executes them as if it
+    /// were catching up: it waits for no messages, except for the grace period in the last of them.
     ///
     /// # Errors
     /// Those of [`handle_propose`](Node::handle_propose).

@@ -21,7 +21,7 @@ fn log(batches: &[Vec<(u64, Entry)>]) -> (Vec<u8>, Vec<usize>) {
     (bytes, ends)
 }
 
-/// What the first batches say, the dumb way.
+/// A naive reference: the entries after these batches.
 fn after(batches: &[Vec<(u64, Entry)>]) -> BTreeMap<u64, Entry> {
     batches.iter().flatten().cloned().collect()
 }
@@ -45,7 +45,7 @@ fn what_was_written_is_recovered_and_the_log_goes_on() {
     assert_eq!(recover(&owner(), &bytes).unwrap().entries[&5], state(77, 3));
 }
 
-/// A crash while a batch is written leaves the state before it; cut off at any byte.
+/// A batch that is torn at any byte recovers to the state before it.
 #[test]
 fn a_torn_batch_is_dropped_wherever_it_is_cut() {
     let (bytes, ends) = log(&three());
@@ -57,7 +57,7 @@ fn a_torn_batch_is_dropped_wherever_it_is_cut() {
     }
 }
 
-/// Sectors of 512 bytes of a batch that have not been written: zeros, or what was there before. Each batch was the last one once.
+/// Unwritten 512-byte sectors of a batch hold zeros or old data. Each batch is tested as the last one.
 #[test]
 fn a_batch_of_which_some_sectors_are_missing_is_dropped() {
     for last in 0..3 {
@@ -78,7 +78,7 @@ fn a_batch_of_which_some_sectors_are_missing_is_dropped() {
     }
 }
 
-/// One flipped bit anywhere: never another state than the last, and never an older one. Each batch was the last one once.
+/// With one flipped bit anywhere, recovery never returns any state but the latest. Each batch is tested as the last one.
 #[test]
 fn a_flipped_bit_is_a_refusal() {
     for last in 0..3 {
@@ -98,7 +98,7 @@ fn a_flipped_bit_is_a_refusal() {
     }
 }
 
-/// The same in a batch that a torn one follows, cut off at any byte: it had been durable. Simulated disks that rot and tear found it.
+/// The same for a durable batch followed by one that is torn at any byte. A simulation with bit rot and torn writes found this case.
 #[test]
 fn a_flipped_bit_before_a_torn_batch_is_a_refusal() {
     let (bytes, ends) = log(&[vec![(1, state(4, 30))], vec![(1, state(5, 20))]]);
@@ -117,7 +117,7 @@ fn a_batch_in_the_wrong_place_is_a_refusal() {
     // The second batch is not there: the write went elsewhere.
     let missing = [&bytes[..ends[1]], &bytes[ends[2]..]].concat();
     assert_eq!(recover(&owner(), &missing), Err(Refusal::Damaged { at: ends[1], why: "a batch is missing before it" }));
-    // It is there, but holes are before what follows.
+    // The batch is present but has a hole, and a valid batch follows.
     let mut hole = bytes.clone();
     hole[ends[1]..ends[2]].fill(0);
     assert_eq!(recover(&owner(), &hole), Err(Refusal::Damaged { at: ends[1], why: "an invalid batch is followed by a valid one" }));
@@ -138,7 +138,7 @@ fn logs_of_others_are_refused_by_name() {
 }
 
 proptest! {
-    /// Any bytes are read or refused, and what is said to be whole is.
+    /// Arbitrary bytes are recovered or refused, and the prefix reported as valid is valid.
     #[test]
     fn no_bytes_make_it_panic(tail in proptest::collection::vec(any::<u8>(), 0..300), keep in 0_usize..2000) {
         let (bytes, _) = log(&three());
@@ -149,7 +149,7 @@ proptest! {
         }
     }
 
-    /// The clever search for one flip against trying all.
+    /// Compares the fast search for a flipped bit with brute force.
     #[test]
     fn one_flip_is_found_where_there_is_one(size in 0_usize..40, flips in proptest::collection::vec(any::<proptest::sample::Index>(), 0..4)) {
         let (bytes, ends) = log(&[vec![(6, state(3, size))]]);

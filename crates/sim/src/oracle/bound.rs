@@ -1,7 +1,7 @@
-//! The proved bound: after so many good phases everybody has decided.
+//! Checks the proved bound on the number of good phases until all processes have decided.
 //!
-//! The proof speaks of phases whose heard-of sets satisfy the liveness predicates, and of any phases between them. A run has recorded its
-//! heard-of sets, so its good phases can be counted, whatever the weather was: whoever has gone through as many as the proof asks for has to have
+//! The proof counts phases whose heard-of sets satisfy the liveness predicates, and allows any phases between them. A run records its
+//! heard-of sets, so its good phases can be counted under any faults. A process that has completed as many as the proof requires must have
 //! decided.
 
 use super::{Oracle, Recording, Run, context};
@@ -10,20 +10,20 @@ use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{Mailbox, Pid};
 
-/// What a run shows of it.
+/// The result of checking the bound in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bound {
     /// There were fewer good phases.
     Open,
-    /// Everybody who took part in all of them has decided.
+    /// Every process that took part in all of them has decided.
     Kept,
     /// This process has not.
     Missed(Pid),
 }
 
 impl<P: Specified> Oracle<P> {
-    /// Counts the good phases of an instance whose recordings replay and satisfy the safety predicates. Who has left, crashed or never came is
-    /// taken for one that hears what others hear, and that nobody hears.
+    /// Counts the good phases of an instance whose recordings replay and satisfy the safety predicates. A process that has retired, crashed
+    /// or never joined gets the heard-of set of another process, and no process hears it.
     pub fn bound(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording]) -> Bound {
         if self.stages == 0 {
             return Bound::Open;
@@ -54,7 +54,7 @@ impl<P: Specified> Oracle<P> {
 }
 
 impl<P: Specified> Run<'_, P> {
-    /// Predicates speak of all processes, so those who were not there need a heard-of set.
+    /// Predicates range over all processes, so absent ones need a heard-of set too.
     fn hears_in_absence(&mut self) {
         let [Some(heard), _] = &mut self.heard else { return };
         let data = heard.data_mut();
@@ -77,7 +77,7 @@ fn speaks<P: Process>(predicate: &Spec<P>, stage: usize, round: &str) -> bool {
     }
 }
 
-/// For each process those who executed the round and sent it nothing: a heard-of set may have them or not, so they are in it.
+/// For each process, the processes that executed the round and sent it nothing. Hearing them changes nothing, so they count as heard.
 struct Silent<'a, 'b, P: Process>(&'a Run<'b, P>);
 
 impl<P: Specified> RoundVisitor<P> for Silent<'_, '_, P> {

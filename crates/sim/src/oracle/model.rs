@@ -1,14 +1,14 @@
 //! The execution of the model that a run is a part of.
 //!
-//! Properties speak of all processes after the same number of rounds. In a run some have crashed, and some have left because they were told
-//! the outputs: what they recorded ends earlier, and their last states beside those of the others are no state of the model. So where a
-//! property fails of these, the run is completed and the property is asked again. Whoever is gone takes the remaining rounds and hears
-//! somebody, and those that the run has recorded do not hear it.
+//! Properties compare all processes after the same number of rounds. But the recording of a process ends early if it crashed or adopted
+//! forwarded outputs, and its last state together with the others' later states is not a state of the model. So if a property fails on
+//! these states, the oracle completes the run and evaluates it again. An absent process executes the remaining rounds and hears some
+//! processes, but the recorded processes do not hear it.
 //!
-//! Worked example: after the first round everybody is done. p2 crashes in it, so p2 is not done when p0 and p1 are. In the model p2 hears the
+//! Example: every process is done after the first round. p2 crashes in it, so p2 is not done when p0 and p1 are. In the model p2 hears the
 //! same messages, and is done as well.
 //!
-//! Where processes may be Byzantine, those that are gone are some of them, and properties do not speak of them.
+//! With Byzantine faults, absent processes count as Byzantine, and the properties do not apply to them.
 
 use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
@@ -34,7 +34,7 @@ impl<P: Specified> Oracle<P> {
                 before = Some(heard);
                 complete(&system, &choice)
             };
-            // The text fails there, which is another thing to say of it.
+            // The algorithm panics there, which is not a violation of a property.
             let Some(next) = next else { return broken };
             let byzantine = if may_lie { gone } else { Set::new() };
             self.properties_of(Some(&system.without(byzantine.clone())), &next.without(byzantine), &mut broken);
@@ -53,8 +53,8 @@ impl<P: Specified> Oracle<P> {
         }
     }
 
-    /// A round in which those that are gone hear everybody, or what another process hears, whichever the safety predicates allow; `None` if they
-    /// allow neither.
+    /// A round in which the absent processes hear all processes, or the same as another process, whichever the safety predicates allow.
+    /// `None` if they allow neither.
     fn completed(
         &self,
         system: &System<P>,
@@ -84,7 +84,7 @@ fn recorded<P: Process>(system: &System<P>, recordings: &[Recording]) -> Choice<
     Choice::new(recordings.iter().map(heard).collect()).with_coins(recordings.iter().map(|recording| recording.coin(round)).collect())
 }
 
-/// The next state, unless the text panics: nobody has executed this before.
+/// The next state, or `None` if the algorithm panics: no node has executed this step before.
 fn complete<P: Process>(system: &System<P>, choice: &Choice<P>) -> Option<System<P>> {
     catch_unwind(AssertUnwindSafe(|| step(system, choice))).ok()
 }
