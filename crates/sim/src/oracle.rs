@@ -463,7 +463,7 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             }
             let tossed = || context.drew_coin() || self.tossed.contains(&p) || sent[p.index()].as_ref().is_some_and(|sent| sent.tossed);
             if record.coin.is_none() && tossed() {
-                let (expected, found) = ("a coin, because the round reads it".into(), "none".into());
+                let (expected, found) = ("a coin, because the algorithm reads it".into(), "none".into());
                 return Err(Mismatch { process: p, round: self.round, what: What::Coin, expected, found });
             }
             executed += 1;
