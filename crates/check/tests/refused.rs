@@ -141,7 +141,7 @@ fn an_overflow_of_a_word_is_found_in_parts_of_the_specification() {
             (SpecKind::Safety, Speaks::StateHeard, format!("(fn f (s ho) (method forall ho (lam (i) {sum})))")),
         ] {
             let found = adding(kind, speaks, &text);
-            let expected = if overflows { "a number left the range of its word" } else { "holds" };
+            let expected = if overflows { "a number left the range of its type" } else { "holds" };
             assert!(found.contains(expected), "{text}: {found}");
         }
     }

@@ -72,7 +72,7 @@ mod tests {
         let text =
             "a │ property/x │ 0 24 Core(4, Heavy)\na │ property/y │ 1 4 Quantified\nb │ property/x │ 0 20 Ground(Universal, Plain)\n";
         assert_eq!(Known::parse(text).expect("ways").to_string(), text);
-        for (wrong, why) in [("a │ b", "line 1: expected"), ("a │ b │ 0 4 Guess", "line 1: nothing is tried like this")] {
+        for (wrong, why) in [("a │ b", "line 1: expected"), ("a │ b │ 0 4 Guess", "line 1: unknown attempt")] {
             assert!(Known::parse(wrong).expect_err("is refused").starts_with(why), "{wrong}");
         }
     }

@@ -125,7 +125,7 @@ fn clusters_that_cannot_be() {
     let here = folder("clusters");
     refused(&here, "cluster one_third_rule --transport smoke", &["--transport smoke", "expected udp, tcp or tls"]);
     refused(&here, "cluster one_third_rule -n 3 --kill 3@1ms", &["--kill 3@1ms", "expected a process of this cluster, 0 to 2"]);
-    refused(&here, "cluster flood_min --restarts 2", &["neither --restarts nor --storage", "assumes `crashes`", "must stay away"]);
+    refused(&here, "cluster flood_min --restarts 2", &["neither --restarts nor --storage", "assumes `crashes`", "must not restart"]);
     refused(&here, "cluster one_third_rule --kill 2", &["--kill 2", "expected PROCESS@TIME, such as 2@50ms"]);
 }
 
@@ -156,7 +156,7 @@ fn cluster_files() {
     cluster_file(&here, "disk.toml", "transport", "recovery = \"disk\"\ntransport");
     refused(&here, "run one_third_rule --cluster disk.toml --id 0", &["disk.toml", "recovery = \"disk\"", "storage folder", "found none"]);
     cluster_file(&here, "back.toml", "transport", "assume = [\"crashes\"]\nrecovery = \"disk\"\ntransport");
-    let words = ["back.toml", "expected recovery = \"none\"", "assumes `crashes`", "must stay away"];
+    let words = ["back.toml", "expected recovery = \"none\"", "assumes `crashes`", "must not restart"];
     refused(&here, "run flood_min --cluster back.toml --id 0 --storage votes", &words);
     cluster_file(&here, "good.toml", "demo", "demo");
     let words = ["good.toml", "expected recovery = \"disk\"", "found \"none\" and votes"];
@@ -189,7 +189,7 @@ fn a_port_in_use() {
 fn a_peer_that_never_comes_ends_the_wait() {
     let here = folder("peer");
     cluster_file(&here, "alone.toml", "demo", "demo");
-    let words = ["nobody was heard within 300ms", "expected at least one of p1 at 127.0.0.1:"];
+    let words = ["no other process was heard within 300ms", "expected at least one of p1 at 127.0.0.1:"];
     refused(&here, "run one_third_rule --cluster alone.toml --id 0 --wait 300ms", &words);
 }
 

@@ -56,7 +56,7 @@ fn a_cluster_whose_processes_are_killed_again_and_again_decides_once() {
         let printed = String::from_utf8_lossy(&output.stdout);
         assert_eq!(output.status.code(), Some(0), "{printed}{}", String::from_utf8_lossy(&output.stderr));
         hit += count(&printed, "kills that hit an undecided process: ");
-        back += count(&printed, "processes that came back into a round: ");
+        back += count(&printed, "processes that recovered into a round: ");
     }
     assert_eq!(fs::read_dir(here.join("votes")).expect("it was asked for").count(), 0, "nothing is left where all was well");
 }
@@ -73,12 +73,12 @@ fn a_process_whose_log_has_rotted_does_not_vote() {
         let said = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.code() == Some(2) && said.lines().count() == 1 && words.iter().all(|word| said.contains(word)), "{said}");
     };
-    refused(&start(), &["nobody was heard"]);
+    refused(&start(), &["no other process was heard"]);
     let path = here.join("votes/p0.log");
     let mut log = fs::read(&path).expect("it has begun one");
     log[7] ^= 4;
     fs::write(&path, log).expect("written");
-    refused(&start(), &["votes/p0.log: damaged at byte 0", "does not vote until somebody has looked at it"]);
+    refused(&start(), &["votes/p0.log: damaged at byte 0", "refuses to vote with this log"]);
 }
 
 /// A process in the folder, with a file system of its own mounted at `disk`: `options` say of what kind, `before` runs first. `None`, and a
@@ -109,7 +109,7 @@ fn a_disk_that_cannot_be_written_is_named() {
     let output = child.wait_with_output().expect("it ends");
     let said = String::from_utf8_lossy(&output.stderr);
     assert_eq!((output.status.code(), said.lines().count()), (Some(2), 1), "{said}");
-    assert!(said.starts_with("error: disk/p0.lock: p0 cannot keep here what it must not forget: Read-only file system"), "{said}");
+    assert!(said.starts_with("error: disk/p0.lock: p0 cannot persist its state: Read-only file system"), "{said}");
 }
 
 /// Two of five processes go on for ever. p0 has two blocks of 4 KiB, one of which is taken: soon the disk is full. It is killed there, comes

@@ -150,7 +150,7 @@ fn the_gallery_shows_every_algorithm() {
             page.split_once(&format!("<p class=of>{}, {how}</p>\n<h2 class=good>", entry.name)).map(|(_, rest)| rest)
         });
         let good = start("nothing fails").unwrap_or_else(|| panic!("{name} is not there"));
-        assert!(good.starts_with("Everybody has decided") || good.starts_with("It goes on for ever"), "{name}: {}", &good[..80]);
+        assert!(good.starts_with("All processes decided") || good.starts_with("The algorithm runs forever"), "{name}: {}", &good[..80]);
         assert!(start("a bad start").is_some(), "{name} has a bad start");
     }
 }

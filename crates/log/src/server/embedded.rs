@@ -8,7 +8,7 @@
 
 use super::connections::{Flow, session_of};
 use super::handle::{Calls, Handle, ServerState};
-use super::{Embedded, Protocol, ReplicaHandle, Requests, Server};
+use super::{Protocol, Requests, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::replica::Answered;

@@ -3,7 +3,6 @@
 //! Clients that wait for the same name retry in order: the next one is woken when the first has succeeded.
 
 use super::Wait;
-use crate::machine::StateMachine;
 use heardof_net::ClientId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

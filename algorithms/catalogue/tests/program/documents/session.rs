@@ -111,7 +111,7 @@ fn normalise(line: &str, varies: bool) -> String {
         return line;
     }
     let row_of = |first: &&String| first.strip_prefix('p').is_some_and(|id| id.parse::<usize>().is_ok());
-    match (words.first().filter(row_of), line.split_once(", told by ")) {
+    match (words.first().filter(row_of), line.split_once(", sent by ")) {
         (Some(process), _) => format!("{process} {}", if line.ends_with(" killed") { "killed" } else { "alive" }),
         (_, Some((output, _))) => format!("{output} in round #"),
         _ => line,
@@ -148,8 +148,8 @@ fn what_counts_and_what_does_not() {
     assert!(same("n  states\n", "n states", false));
     assert!(same("holds (0.02 s, 17 successors per second and core)", "holds (1.5 s)", false));
     assert!(same("p0  3  –      –  killed", "p0 1 12 ms 7 killed", true));
-    assert!(same("p1  1  decision = Some(1)  decided in round 7", "p1 1 – told by another", true));
-    assert!(same("decision = Some(1) in round 1", "decision = Some(1), told by p0", true));
+    assert!(same("p1  1  decision = Some(1)  decided in round 7", "p1 1 – learned from a peer", true));
+    assert!(same("decision = Some(1) in round 1", "decision = Some(1), sent by p0", true));
     assert!(!same("p0 killed", "p1 killed", true));
     assert!(!same("3 states", "4 states", false));
     assert!(!same("holds, 0 mismatches", "holds, 1 mismatch", true));
