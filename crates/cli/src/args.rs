@@ -256,8 +256,11 @@ pub struct Solve {
 #[command(after_help = "Examples:\n  heardof certify proofs\n  heardof certify proofs paxos.rs\n\n\
     The conditions are generated from the algorithms. Every step of a proof is derived again from its condition by a program that shares\n\
     nothing with the prover, and a solver confirms it.\n\n\
-    Exit codes: 0 all accepted; 1 a certificate is rejected, and the reason is shown; 2 usage or environment")]
+    Exit codes: 0 all accepted; 1 a certificate is rejected, and the reason is shown; 2 usage or environment; 3 see --complete")]
 pub struct Certify {
+    /// Exits with 3 unless every condition has a certificate
+    #[arg(long)]
+    pub complete: bool,
     /// The folder with the certificates that `prove --certificates` wrote
     #[arg(value_name = "FOLDER")]
     pub folder: PathBuf,

@@ -45,20 +45,34 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         .filter(|(_, files)| !files.iter().any(|f| f.iter().all(|f| texts.contains_key(f))))
         .map(|(name, _)| name)
         .collect();
-    let verdict = Verdict::of(rejected.is_empty());
+    let is_incomplete = args.complete && !missing.is_empty();
+    let verdict = Verdict::of(rejected.is_empty()).and(if is_incomplete { Verdict::Undecided } else { Verdict::Holds });
     let seconds = start.elapsed().as_secs_f64();
     if args.json {
         println!("{}", json(verdict, seconds, json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing })));
         return Ok(verdict);
     }
+    demanded.sources.values().for_each(|source| println!("{source}"));
     rejected.iter().for_each(|line| println!("REJECTED {line}"));
     missing.iter().for_each(|name| println!("no certificate: {name}"));
-    println!("{} certificates: {} accepted, {} rejected ({seconds:.2} s)", texts.len(), texts.len() - rejected.len(), rejected.len());
+    if !rejected.is_empty() {
+        println!("help: if the algorithm has changed, write the certificates again with `prove --certificates`");
+    }
+    let lacking = if missing.is_empty() { String::new() } else { format!("; conditions WITHOUT a certificate: {}", missing.len()) };
+    println!(
+        "{} certificates: {} accepted, {} rejected{lacking} ({seconds:.2} s)",
+        texts.len(),
+        texts.len() - rejected.len(),
+        rejected.len()
+    );
     Ok(verdict)
 }
 
 /// What the texts of the algorithms demand.
+#[derive(Default)]
 struct Demanded {
+    /// For each algorithm, a heading that shows where it was taken from.
+    sources: BTreeMap<String, String>,
     /// For each file name, the condition that a certificate in this file is of.
     texts: BTreeMap<String, String>,
     /// For each condition of an algorithm the sets of files each of which proves it: one, or one for each of its steps.
@@ -70,10 +84,20 @@ impl Demanded {
     fn of(registry: &Registry, words: &[String], files: &BTreeMap<String, String>) -> Result<Demanded, Failure> {
         let algorithms: BTreeSet<&str> = files.keys().filter_map(|name| name.split('.').next()).collect();
         let given = registry.named(words)?;
+        for word in words {
+            if !registry.named(std::slice::from_ref(word))?.iter().any(|entry| algorithms.contains(entry.name.as_str())) {
+                let found = algorithms.iter().copied().collect::<Vec<_>>().join(", ");
+                return Err(Failure::usage(format!("{word}: the folder has no certificate for it, only for {found}")));
+            }
+        }
         let find = |name: &&str| given.iter().find(|e| e.name == **name).copied().or_else(|| registry.find(name).ok());
-        let mut demanded = Demanded { texts: BTreeMap::new(), conditions: BTreeMap::new() };
+        let mut demanded = Demanded::default();
         for entry in algorithms.iter().filter_map(find) {
             let problem = heardof_prove::lower::lower(entry.machine.algorithm());
+            let source = if entry.file.is_some() { entry.heading() } else { format!("{} (built into this program)", entry.name) };
+            demanded.sources.insert(entry.name.clone(), source);
+            // No set of files proves what has no formula.
+            demanded.conditions.extend(problem.uncovered.iter().map(|what| (format!("{} {what}", entry.name), vec![])));
             for condition in &problem.conditions {
                 let mut ways = vec![vec![file_name(&entry.name, &condition.name)]];
                 if !condition.steps.is_empty() {
@@ -97,7 +121,10 @@ fn rejected(files: &BTreeMap<String, String>, demanded: &Demanded, program: &Pat
     let check = |solver: &mut SolverProgram, (name, text): (&String, &String)| {
         let result = match demanded.texts.get(name) {
             Some(condition) => check_condition(text, condition, solver).map_err(|why| why.to_string()),
-            None => Err("the file name matches no condition of a known algorithm".into()),
+            None => Err(match name.split('.').next().unwrap_or_default() {
+                algorithm if demanded.sources.contains_key(algorithm) => format!("the file name matches no condition of `{algorithm}`"),
+                algorithm => format!("unknown algorithm `{algorithm}`: name its source file after the folder"),
+            }),
         };
         Ok::<_, Infallible>(result.err().map(|why| format!("{name}: {why}")))
     };

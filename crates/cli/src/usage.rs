@@ -31,7 +31,8 @@ fn what(error: &clap::Error) -> String {
             let why = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
             format!("{flag} {value}: {why}")
         }
-        ErrorKind::InvalidValue => format!("{flag}: expected a value"),
+        ErrorKind::InvalidValue if value.is_empty() => format!("{flag}: expected a value"),
+        ErrorKind::InvalidValue => format!("{flag} {value}: expected one of {}", text(ContextKind::ValidValue)),
         ErrorKind::MissingRequiredArgument => format!("expected {argument}"),
         ErrorKind::UnknownArgument => match text(ContextKind::SuggestedArg) {
             near if near.is_empty() => format!("unknown argument `{argument}`"),
@@ -65,6 +66,7 @@ mod tests {
     #[test]
     fn each_kind_of_error_is_one_line_with_a_hint() {
         check("heardof check a -n 5..2", "-n 5..2: expected the smaller number first: 2..5; see `heardof check --help`");
+        check("heardof prove a --solver foo", "--solver foo: expected one of z3, cvc5, both; see `heardof prove --help`");
         check("heardof check", "expected <ALGORITHM|FILE>...; see `heardof check --help`");
         check("heardof run a --cluster", "--cluster: expected a value; see `heardof run --help`");
         check("heardof run a", "expected --cluster <FILE>, --id <ID>; see `heardof run --help`");

@@ -81,6 +81,30 @@ fn a_file_stands_where_a_name_does() {
 }
 
 #[test]
+fn certify_names_what_it_has_checked() {
+    if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
+        return crate::not_tested::not_tested(error);
+    }
+    let here = folder("certify");
+    let write = |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");
+    write("other.rs", &ONE_THIRD_RULE.replace("OneThirdRule", "Other"));
+    write("half.rs", &ONE_THIRD_RULE.replace("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1"));
+    for (line, exit, part) in [
+        ("prove one_third_rule --certificates all", 0, "all proved"),
+        ("certify all --complete", 0, "one_third_rule (built into this program)"),
+        ("certify all half.rs", 1, "does not assume this formula as `round Exchange`"),
+        ("certify all other.rs", 2, "other.rs: the folder has no certificate for it, only for one_third_rule"),
+        ("prove other.rs --only agreement --certificates some", 0, "proved"),
+        ("certify some", 1, "unknown algorithm `other`"),
+        ("certify some other.rs", 0, "0 rejected; conditions WITHOUT a certificate: "),
+        ("certify some other.rs --complete", 3, "other (other.rs: read, not compiled)"),
+    ] {
+        let (code, printed) = run(&here, line, "");
+        assert!(code == Some(exit) && printed.contains(part), "{line}: expected {exit} and {part:?}, found {code:?} and\n{printed}");
+    }
+}
+
+#[test]
 fn a_change_is_checked_at_once() {
     let here = folder("watched");
     let file = here.join("rule.rs");
