@@ -58,22 +58,27 @@ const ALGORITHMS: &[Text] = &[
     text!("three_phase_commit").reasons(reasons!("three_phase_commit")),
     text!("flooding_commit").reasons(reasons!("flooding_commit")),
     text!("midpoint").reasons(reasons!("midpoint")),
-    text!("select_mean").gap("sums of as many numbers as there are have no logic; checked for n = 2..6, of the largest with every behaviour of one process"),
+    text!("select_mean")
+        .gap("the prover has no sums over a mailbox; checked for n = 2..6, of the largest with every behaviour of one process"),
     text!("bosco").reasons(reasons!("bosco")),
-    text!("phase_king").reasons(reasons!("phase_king")).gap("that one of f + 1 kings follows the text takes counting kings, which the logic does not; checked for n = 1..6 with every behaviour of f processes"),
+    text!("phase_king").reasons(reasons!("phase_king")).gap(
+        "the prover cannot count kings to show that one of f + 1 is correct; checked for n = 1..6 with every behaviour of f processes",
+    ),
     text!("bracha_broadcast").reasons(reasons!("bracha_broadcast")),
     text!("pbft_normal").reasons(reasons!("pbft_normal")),
     text!("pbft_view_change"),
-    text!("token_ring").reasons(reasons!("token_ring")).gap("who is next to whom has no logic; checked for n = 1..4 from every state that has one token, and from all others"),
-    text!("k_set_collect").gap("maps have no logic yet; checked for n = 1..3 whatever is lost"),
+    text!("token_ring")
+        .reasons(reasons!("token_ring"))
+        .gap("the prover does not model neighbours; checked for n = 1..4 from every state that has one token, and from all others"),
+    text!("k_set_collect").gap("the prover does not support maps; checked for n = 1..3 under all losses"),
     text!("k_set_smallest"),
     text!("k_set_early_stopping"),
-    text!("eig_byz").gap("maps have no logic yet; checked for n = 1..4 with every behaviour of one process"),
-    text!("vector_consensus").gap("maps have no logic yet; checked for n = 1..3 whatever is lost"),
+    text!("eig_byz").gap("the prover does not support maps; checked for n = 1..4 with every behaviour of one process"),
+    text!("vector_consensus").gap("the prover does not support maps; checked for n = 1..3 under all losses"),
     text!("theta_clock"),
-    text!("failure_detector").gap("maps have no logic yet; checked for n = 1, 2 whatever is lost"),
+    text!("failure_detector").gap("the prover does not support maps; checked for n = 1, 2 under all losses"),
     text!("recover_by_quorum"),
-    text!("game_of_life").gap("who is next to whom has no logic; checked for n = 1..9 from every first generation"),
+    text!("game_of_life").gap("the prover does not model neighbours; checked for n = 1..9 from every first generation"),
 ];
 
 /// Published wrong variants.

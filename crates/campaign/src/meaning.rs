@@ -62,6 +62,23 @@ pub fn rounds(algorithm: &Algorithm, problem: &Problem, scenes: usize, dice: &mu
     Ok(compared)
 }
 
+/// Checks that some value satisfies the axioms of the first round, whatever a process hears. [`rounds`] skips a step where none does,
+/// because a computed number may be outside its small models; so this is for algorithms that compute none.
+///
+/// # Errors
+/// A round in which the axioms are contradictory.
+pub fn axioms_are_satisfiable(algorithm: &Algorithm, problem: &Problem, scenes: usize, dice: &mut Dice) -> Result<(), String> {
+    let relation = Relation::of(problem, &algorithm.rounds[0].name).ok_or("the round has no formula")?;
+    for _ in 0..scenes {
+        let Some(scene) = Scene::random(algorithm, 0, dice) else { continue };
+        let Some(model) = scene.model(&problem.terms, dice) else { continue };
+        if let Some(p) = Pid::all(scene.n()).find(|p| relation.choices(&model, p.index()).is_some_and(|choices| choices.is_empty())) {
+            return Err(format!("no value satisfies the axioms at {p}, in {:?}, {:?}", scene.system, scene.ho));
+        }
+    }
+    Ok(())
+}
+
 /// One process in one round.
 fn step(relation: &Relation<'_>, scene: &Scene, problem: &Problem, p: Pid, dice: &mut Dice) -> Option<Result<Compared, String>> {
     let (algorithm, mut compared) = (scene.machine.algorithm(), [0; 2]);

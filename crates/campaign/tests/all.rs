@@ -1,4 +1,5 @@
 //! The tests of the campaign.
 
 mod meaning;
+mod operations;
 mod short;

@@ -167,7 +167,13 @@ impl OfKind {
 /// The canary of a kind of fault.
 pub fn of_kind(kind: FaultKind) -> OfKind {
     let canary = match kind {
-        FaultKind::Loss | FaultKind::Overflow | FaultKind::Split | FaultKind::Isolate | FaultKind::Bridge | FaultKind::OneWay | FaultKind::Flap => Bug::NeverAsks,
+        FaultKind::Loss
+        | FaultKind::Overflow
+        | FaultKind::Split
+        | FaultKind::Isolate
+        | FaultKind::Bridge
+        | FaultKind::OneWay
+        | FaultKind::Flap => Bug::NeverAsks,
         FaultKind::Delay | FaultKind::Reorder | FaultKind::Stale | FaultKind::Clog | FaultKind::Pause | FaultKind::Slow => Bug::LateCounts,
         FaultKind::Duplicate => Bug::DuplicateCounts,
         FaultKind::Corrupt => Bug::FrameUnchecked,
@@ -191,7 +197,9 @@ pub fn of_kind(kind: FaultKind) -> OfKind {
     let besides: &[FaultKind] = match kind {
         FaultKind::Overflow => &[FaultKind::Clog, FaultKind::Delay],
         FaultKind::Skew | FaultKind::Drift | FaultKind::JumpForward | FaultKind::JumpBack | FaultKind::Coalesce => &[FaultKind::Loss],
-        FaultKind::TornWrite | FaultKind::SlowDisk | FaultKind::DiskFull | FaultKind::BitRot | FaultKind::Misdirected => &[FaultKind::Restart],
+        FaultKind::TornWrite | FaultKind::SlowDisk | FaultKind::DiskFull | FaultKind::BitRot | FaultKind::Misdirected => {
+            &[FaultKind::Restart]
+        }
         _ => &[],
     };
     OfKind { kind, canary: Canary::injected(canary), besides }

@@ -37,7 +37,8 @@ enum Injected {
 impl Injected {
     fn all() -> Vec<Injected> {
         let (check, prove) = (check::Bug::ALL.iter().copied(), prove::Bug::ALL.iter().copied());
-        let bugs = check.map(Injected::Check).chain(prove.map(Injected::Prove)).chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
+        let bugs =
+            check.map(Injected::Check).chain(prove.map(Injected::Prove)).chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
         [Injected::Nothing].into_iter().chain(bugs).chain([Injected::Certify]).collect()
     }
     fn name(self) -> &'static str {

@@ -117,6 +117,8 @@
 // The attributes write paths that start with `::heardof`; this makes them work here too.
 extern crate self as heardof;
 
+// Hidden, so that the errors of rustc name the prelude.
+#[doc(hidden)]
 pub mod language;
 pub mod prelude;
 pub mod problems;

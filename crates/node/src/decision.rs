@@ -22,25 +22,32 @@ pub(crate) struct Decision<'a, P> {
     pub(crate) wants_reply: bool,
 }
 
+/// What a section shows about its sender.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Peer {
+    Finished,
+    Unknown,
+}
+
 impl<P: Process> Decision<'_, P> {
-    /// Answers a section for this instance. Returns true if the section shows that its sender has finished too.
-    pub(crate) fn answer(self, shared: &mut Shared, from: Pid, section: &Section<'_>) -> bool {
+    /// Answers a section for this instance, unless its sender needs no answer.
+    pub(crate) fn answer(self, shared: &mut Shared, from: Pid, section: &Section<'_>) -> Peer {
         match section.kind {
             SectionKind::Here => {}
             SectionKind::Decision => {
-                let Some((_, wants_reply)) = decode::<P>(shared, section.payload) else { return false };
+                let Some((_, wants_reply)) = decode::<P>(shared, section.payload) else { return Peer::Unknown };
                 shared.counters.decisions_known += 1;
                 if wants_reply {
                     Decision { wants_reply: false, ..self }.send(shared, from);
                 }
-                return true;
+                return Peer::Finished;
             }
             // The sender is slow, and needs no help: the last acknowledgement of every phase is late.
             SectionKind::Message if self.is_of_last_phase(section.round) => shared.counters.messages_late += 1,
             _ if injected(Bug::SilentInTheEnd) => {}
             SectionKind::Message | SectionKind::Ask | SectionKind::Pull => self.send(shared, from),
         }
-        false
+        Peer::Unknown
     }
 
     fn is_of_last_phase(&self, round: u64) -> bool {

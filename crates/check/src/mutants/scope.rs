@@ -139,7 +139,7 @@ impl<'a> Scope<'a> {
         Some(match name {
             "len" | "count" => Sort::Nat,
             "is_empty" | "any" | "all" => Sort::Bool,
-            "from" | "min" | "max" | "most_often" | "ranked" | "max_by_key" | "pick" => Sort::Option(Box::new(self.message()?.clone())),
+            name if chooses_message(name) => Sort::Option(Box::new(self.message()?.clone())),
             "mean_ranked" => Sort::Option(Box::new(Sort::Nat)),
             _ => return None,
         })
@@ -206,4 +206,9 @@ impl<'a> Scope<'a> {
         }
         found
     }
+}
+
+/// Whether this operation on mailboxes returns one of the messages, if any.
+pub(super) fn chooses_message(name: &str) -> bool {
+    matches!(name, "from" | "min" | "max" | "most_often" | "ranked" | "max_by_key" | "pick")
 }

@@ -4,7 +4,7 @@
 use super::calls::outputs;
 use super::life::Life;
 use super::{Instance, Turn};
-use crate::decision::{self, Decision};
+use crate::decision::{self, Decision, Peer};
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
 use crate::output::Output;
@@ -77,7 +77,7 @@ impl<P: Process> Instance<P> {
 
     /// Passes a section to [`Decision::answer`].
     pub(super) fn answer(&mut self, shared: &mut Shared, from: Pid, section: &Section<'_>) {
-        if self.decision_for(shared, from).answer(shared, from, section) {
+        if self.decision_for(shared, from).answer(shared, from, section) == Peer::Finished {
             self.note_finished(shared, from);
         }
     }

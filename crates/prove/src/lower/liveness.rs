@@ -49,7 +49,7 @@ impl Assembly<'_> {
         for spec in self.of_kind(|kind| *kind == SpecKind::Termination) {
             let name = self.name(spec);
             if last == 0 {
-                self.gap(&format!("liveness/termination/{name}"), "there is no stage of progress that could imply it");
+                self.gap(&format!("liveness/termination/{name}"), "no stage of progress implies it; add a `#[progress(stage = 1)]`");
                 continue;
             }
             let mut draft = self.before(0);

@@ -43,10 +43,11 @@ enum Side {
 /// A relation between values.
 type Compare = dyn Fn(&mut Terms, &Value, &Value) -> Fit<Term>;
 
-/// A chosen message: what it is, which messages qualified if not all, and what is true of it.
+/// A chosen message: its value, when it exists, and what is true of it.
 struct Chosen {
     value: Value,
-    qualifies: Option<Term>,
+    /// When the operation returns `Some`; `None` stands for "the mailbox is not empty". A value that satisfies the axiom must exist then.
+    is_some: Option<Term>,
     axiom: Term,
 }
 
@@ -229,10 +230,10 @@ impl<'a> Eval<'_, 'a> {
         let known = std::mem::take(&mut self.known);
         let made = self.axiom(at, &plain, value, choice);
         self.known = known;
-        let Chosen { value, qualifies, axiom } = made?;
+        let Chosen { value, is_some, axiom } = made?;
 
         let terms = &mut self.world.terms;
-        let premise = terms.and(common.iter().copied().chain([qualifies.unwrap_or(there)]));
+        let premise = terms.and(common.iter().copied().chain([is_some.unwrap_or(there)]));
         let body = terms.implies(premise, axiom);
         let formula = terms.forall(&variables, body);
         let formula = terms.renamed(formula);
@@ -240,9 +241,9 @@ impl<'a> Eval<'_, 'a> {
         symbols.leaves(&mut leaves);
         let label = Origin::Axiom(name).to_string();
         self.world.facts.extend(leaves.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
-        let some = match qualifies {
-            Some(qualifies) => {
-                let some = self.terms().and(common.into_iter().chain([qualifies]));
+        let some = match is_some {
+            Some(is_some) => {
+                let some = self.terms().and(common.into_iter().chain([is_some]));
                 self.here(some)
             }
             None => {
@@ -255,27 +256,29 @@ impl<'a> Eval<'_, 'a> {
 
     /// What is true of the chosen message `value`.
     fn axiom(&mut self, at: Pos, m: &Mailbox, mut value: Value, choice: Choice<'a>) -> Lowered<Chosen> {
-        let mut qualifies = None;
-        match choice {
+        // No wildcard here: an axiom that is assumed where no message satisfies it proves everything.
+        let is_some = match choice {
             Choice::Pick(test) => {
                 let (j, holds) = self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
                 let body = self.terms().and([j.guard, holds]);
-                qualifies = Some(self.terms().exists(&[j.sender], body));
+                let some = self.terms().exists(&[j.sender], body);
                 // The chosen one satisfies the test: where that settles a truth value of it, the value is known.
                 let holds = self.test(at, test, vec![value.clone()])?;
                 let parts = self.terms().conjuncts(holds);
                 let terms = &mut self.world.terms;
                 value = value.map(&mut |t| under(terms, &parts, t));
+                Some(some)
             }
             Choice::Ranked(k) => {
                 let set = self.terms().comprehension(m.sender, m.guard);
                 let size = self.terms().card(set);
-                qualifies = Some(self.terms().lt(k, size));
+                Some(self.terms().lt(k, size))
             }
-            _ => {}
-        }
+            // These have a result for every mailbox that is not empty.
+            Choice::Min | Choice::Max | Choice::MostOften { .. } | Choice::ByKey(..) | Choice::Join => None,
+        };
         if matches!(choice, Choice::Join) {
-            return Ok(Chosen { axiom: self.least_bound(at, m, &value)?, value, qualifies });
+            return Ok(Chosen { axiom: self.least_bound(at, m, &value)?, value, is_some });
         }
         let (j, (is_it, holds)) = self.each(m, |eval, j| {
             let holds = match choice {
@@ -301,7 +304,7 @@ impl<'a> Eval<'_, 'a> {
             }
             Choice::Pick(_) | Choice::Join => self.terms().bool(true),
         };
-        Ok(Chosen { value, qualifies, axiom: self.terms().and([received, best]) })
+        Ok(Chosen { value, is_some, axiom: self.terms().and([received, best]) })
     }
 
     /// All messages are at or below the value, and it is at or below whatever they are at or below.

@@ -1,6 +1,7 @@
 //! Mutations of mailbox queries.
 
 use super::{Change, Scope, ask, boxed, change};
+use crate::mutants::scope::chooses_message;
 use heardof_core::ir::{Expr, ExprNode, Lambda, Pat};
 
 pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
@@ -28,7 +29,7 @@ pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
         "count" => to("len", "every message counts", plain("len")),
         _ => {}
     }
-    let chooses = matches!(name.as_str(), "from" | "min" | "max" | "most_often" | "ranked" | "max_by_key" | "pick");
+    let chooses = chooses_message(name);
     if let (true, Some(ctx)) = (chooses && name != "from", scope.context()) {
         let own = Expr::new(ask(ctx, "id", vec![]));
         to("its own", "the process looks at its own message only", ask(mailbox, "from", vec![own]));

@@ -206,7 +206,7 @@ impl Notation<'_> {
         applied(&format!("{name}_{i}{mark}"), self.all(args))
     }
 
-    fn of_mailbox(&self, name: &str, args: &[Expr]) -> Option<Formula> {
+    pub(super) fn of_mailbox(&self, name: &str, args: &[Expr]) -> Option<Formula> {
         let value = |what: &str| atom(format!("the {what} value received"));
         Some(match (name, args) {
             ("len", []) => atom("|mb_p|"),

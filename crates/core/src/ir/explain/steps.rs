@@ -135,17 +135,9 @@ impl<'a> Notation<'a> {
             (vec![words(&what)], names.into_iter().map(|n| (n.clone(), Meaning::Term(n))).collect::<Names>())
         };
         let shown = pattern(p);
-        let extreme = match name {
-            "min" => "smallest",
-            "max" => "largest",
-            "most_often" => "smallest most often received",
-            "most_often_largest" => "largest most often received",
-            _ => "",
-        };
         match (name, args) {
             ("from", [q]) => Some(said(format!("{} is received from {}", bracketed(&shown), self.at(q, Level::Any).flat()), p)),
-            ("min" | "max", []) => Some(said(format!("{shown} is the {extreme} value received"), p)),
-            ("most_often" | "most_often_largest", []) => Some(said(format!("{shown} is the {extreme} value"), p)),
+            (_, []) => Some(said(format!("{shown} is {}", self.of_mailbox(name, args)?.1.flat()), p)),
             ("pick" | "max_by_key" | "min_by_key", [key]) => {
                 let ExprNode::Lambda(l) = &key.node else { return None };
                 let (shown, mut names) = self.chosen(p, l)?;
