@@ -124,7 +124,7 @@ impl<P: Process> Enter<'_, P> {
 impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     type Output = Result<Asked, TooLarge>;
 
-    #[inline]
+    #[inline(always)]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
         let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
         if self.asks != Asks::Nobody {

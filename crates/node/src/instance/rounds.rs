@@ -24,7 +24,7 @@ use heardof_core::trace::End;
 
 impl<P: Process> Instance<P> {
     /// Executes rounds as long as they may be left, at most [`ROUNDS_PER_EVENT`]. `asked` is the result of `ready` for the current round.
-    #[inline]
+    #[inline(always)]
     pub(super) fn run(&mut self, turn: &mut Turn<'_, P>, mut asked: Option<Asked>) {
         for k in 0..ROUNDS_PER_EVENT {
             let Some(says) = asked else { return };
@@ -50,7 +50,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Why the round may be left now.
-    #[inline]
+    #[inline(always)]
     fn why_leave(&mut self, turn: &mut Turn<'_, P>, asked: Asked) -> Option<Why> {
         if self.has_none_to_help() {
             return None;
