@@ -90,3 +90,23 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::Plain;
+
+    #[test]
+    fn a_larger_state_retains_more_of_the_log() {
+        const MB: u64 = 1 << 20;
+        let slot = vec![0; 1 << 16];
+        for (state, is_sent, retained) in [(0, false, 64), (800, false, 100), (0, true, 128)] {
+            let mut replica = Replica::new(heardof_core::Pid::new(0), 1, 7, Plain::default());
+            replica.retain_for(state * MB, is_sent);
+            replica.applied = 160 * 16;
+            (0..replica.applied).for_each(|_| replica.log.push(&slot));
+            let serves = |megabytes: u64| replica.log_from(replica.applied - 16 * megabytes).is_some();
+            assert!(serves(retained * 8 / 10) && !serves(retained * 11 / 10), "a state of {state} MB");
+        }
+    }
+}

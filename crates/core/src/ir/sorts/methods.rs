@@ -97,7 +97,8 @@ impl Inference<'_> {
         let args = (0..args.len()).map(|k| self.value(name, args, k)).collect::<Inferred<Vec<_>>>()?;
         let given: Vec<Ty> = receiver.cloned().into_iter().chain(args).collect();
         if params.len() != given.len() {
-            return self.fail(format!("`{name}` takes {} arguments, not {}", params.len(), given.len()));
+            let plural = if params.len() == 1 { "" } else { "s" };
+            return self.fail(format!("`{name}` takes {} argument{plural}, not {}", params.len(), given.len()));
         }
         for (param, ty) in params.iter().zip(&given) {
             self.unify(param, ty)?;

@@ -190,7 +190,7 @@ fn sorts_that_do_not_fit() {
         (index@1:1 s n) ! 1:1 `usize` and `Pid` are different types
         (index@1:1 mailbox (method id ctx)) ! 1:1 `Mailbox<(u64, Option<Phase>)>` and `System` are different types
         (call@5:5 third n) ! 5:5 the tools cannot read `third`; write `#[pure]` on it
-        (call@5:5 half n n) ! 5:5 `half` takes 1 arguments, not 2
+        (call@5:5 half n n) ! 5:5 `half` takes 1 argument, not 2
         (call@5:5 half true) ! 5:5 `usize` and `bool` are different types
         (method@6:1 vote_of (field p vote)) ! 6:1 an option has no `vote_of`
         (method@6:1 len ctx) ! 6:1 a context has no `len`
