@@ -123,7 +123,7 @@ fn mismatch(name: &str, change: impl FnOnce(&mut Algorithm)) -> String {
 }
 
 #[test]
-fn planted_differences_are_found() {
+fn injected_differences_are_found() {
     fn rename(from: &str, to: &str, f: &mut heardof_core::ir::Function) {
         if let Ok(body) = &mut f.body {
             body.walk_mut(&mut |e| {
