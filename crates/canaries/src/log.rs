@@ -3,6 +3,7 @@
 //! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- 400`: in so many seeds at most. Ends with 1 if one is not found.
 
 #[path = "../../log/tests/world/mod.rs"]
+#[allow(dead_code, unused_imports, reason = "the tests of the log use the rest")]
 mod world;
 
 use heardof_log::injected_bug::{Bug, inject};

@@ -39,7 +39,7 @@ impl Expected {
     /// Whether the condition assumes it under this name.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {
         let known = self.may_assume.iter().any(|(called, known)| called == label && known == formula);
-        if known { Ok(()) } else { Err(format!("the condition does not assume this formula as `{label}`")) }
+        if known { Ok(()) } else { Err(format!("the condition does not assume this formula as {label}")) }
     }
 }
 

@@ -92,7 +92,7 @@ fn certify_names_what_it_has_checked() {
     for (line, exit, part) in [
         ("prove one_third_rule --certificates all", 0, "all proved"),
         ("certify all --complete", 0, "one_third_rule (built into this program)"),
-        ("certify all half.rs", 1, "does not assume this formula as `round Exchange`"),
+        ("certify all half.rs", 1, "does not assume this formula as \"round Exchange\""),
         ("certify all other.rs", 2, "other.rs: the folder has no certificate for it, only for one_third_rule"),
         ("prove other.rs --only agreement --certificates some", 0, "proved"),
         ("certify some", 1, "unknown algorithm `other`"),
