@@ -6,7 +6,8 @@
 //! obsolete.
 //!
 //! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes snapshots often enough that journals take
-//! a quarter of the space that the log had.
+//! a quarter of the space that the log had. If the journals have taken the last byte, deleting the file `reserve` makes space for the
+//! snapshot that replaces them.
 //!
 //! Votes wait for the same disk. So background work runs in small steps with pauses, and replicas that started together stagger their
 //! snapshots. Deleting a journal stalls the file system, so an old one is renamed (`spare.2`) and reused.
@@ -44,6 +45,10 @@ const NO_ROOM: u64 = 1_000_000_000;
 /// A journal without zeros grows by so many bytes at a time. On a small disk there are so many bytes of journals at least before a snapshot.
 const STEP: u64 = 1 << 20;
 
+/// A file of zeros that holds space for a new journal and a small snapshot.
+const RESERVE: &str = "reserve";
+const RESERVE_BYTES: u64 = 4 << 20;
+
 /// A file that marks a folder whose state differs from that of the other replicas.
 const DIVERGED: &str = "diverged";
 
@@ -74,6 +79,8 @@ pub struct Disk {
     postponed: bool,
     /// The disk was full: after so many bytes of journals another snapshot is written. And when that is tried again.
     small: Option<(u64, u64)>,
+    /// The snapshot that is being written needs the space of the reserve, so the journal must not grow.
+    uses_reserve: bool,
     /// How often the disk was full.
     pub full: u64,
 }
@@ -128,6 +135,18 @@ fn fill(file: &mut File, count: u64) -> io::Result<()> {
         file.set_len(before)?;
     }
     filled
+}
+
+/// Creates the reserve if it is missing and there is space for it.
+fn set_aside(folder: &Path) -> io::Result<()> {
+    let path = folder.join(RESERVE);
+    if path.metadata().is_ok_and(|file| file.len() == RESERVE_BYTES) {
+        return Ok(());
+    }
+    File::create(&path).and_then(|mut file| fill(&mut file, RESERVE_BYTES)).or_else(|error| {
+        let _ = std::fs::remove_file(&path);
+        if is_full(&error) { Ok(()) } else { Err(error) }
+    })
 }
 
 /// Removes these files, as far as that works: they are of no use.
@@ -287,6 +306,7 @@ impl Disk {
             is_old: false,
             postponed: false,
             small: None,
+            uses_reserve: false,
             full: 0,
         };
         Ok((disk, past))
@@ -305,6 +325,7 @@ impl Disk {
     pub fn begin<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
         let is_first = self.number == 0 && !self.path("journal", 0).exists();
         self.number += u64::from(!is_first);
+        set_aside(&self.folder).map_err(self.failed())?;
         let path = self.path("journal", self.number);
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).open(path).map_err(self.failed())?;
         // No client waits yet for a replica on its first start. The disk may lack the space for this much.
@@ -389,6 +410,7 @@ impl Disk {
             file.sync_all()?;
             rename(&folder, &new, &path)?;
             remove_old(&folder, number, if is_small { 0 } else { long(length) / ROOM })?;
+            set_aside(&folder)?;
             Ok(length)
         };
         self.writing = Some((std::thread::spawn(write), number));
@@ -444,6 +466,7 @@ impl Disk {
                 None
             }
             Some((write, _)) => Some(write),
+            None if self.uses_reserve => None,
             None => open.journal.write(replica),
         };
         let mut done = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
@@ -507,12 +530,14 @@ impl Disk {
             return Ok(vec![]);
         }
         self.small = Some((most, now + NO_ROOM));
+        let uses_reserve = self.stuck.is_some() && std::fs::remove_file(self.folder.join(RESERVE)).is_ok();
         let path = self.path("journal", self.number + 1);
         let begun = OpenOptions::new().write(true).create(true).truncate(true).open(&path).and_then(|file| self.go_on(replica, (file, 0)));
         match begun {
             Ok(waited) => {
                 File::open(&self.folder).and_then(|folder| folder.sync_all()).map_err(self.failed())?;
                 self.keep_state(replica);
+                self.uses_reserve = uses_reserve;
                 Ok(waited)
             }
             Err(error) if is_full(&error) => {
@@ -526,6 +551,7 @@ impl Disk {
     /// Looks whether a snapshot is written.
     fn tidy(&mut self, now: u64) -> Result<(), NetError> {
         let Some((writing, number)) = self.writing.take_if(|(writing, ..)| writing.is_finished()) else { return Ok(()) };
+        self.uses_reserve = false;
         match writing.join().expect("writing a file does not panic") {
             Ok(length) => {
                 self.snapshot = length;

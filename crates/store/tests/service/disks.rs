@@ -37,6 +37,14 @@ impl Small {
         println!("NOT TESTED: a small disk needs root");
         None
     }
+
+    /// Takes the last byte with a file of this name.
+    fn fill(&self, name: &str) -> PathBuf {
+        let path = self.0.join(name);
+        let mut file = File::create(&path).expect("there is room for a name");
+        while file.write_all(&[1; 4096]).is_ok() {}
+        path
+    }
 }
 
 impl Drop for Small {
@@ -116,16 +124,28 @@ fn a_small_disk_does_not_fill_with_journals() {
 }
 
 #[test]
+fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
+    let Some(small) = Small::new("last-byte", "40m") else { return };
+    let mut host = Host::start(&small.0);
+    host.goes_on(0..100);
+    small.fill("other");
+    // Twice the room of the first journal.
+    host.goes_on(100..2300);
+    let Host { disk, replica: before, .. } = host;
+    drop(disk);
+    let mut host = Host::start(&small.0);
+    host.replica.learn(2299, batch(2299));
+    assert!(host.replica.machine() == before.machine(), "it has the state of before");
+}
+
+#[test]
 fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
     let Some(small) = Small::new("full", "40m") else { return };
     let mut host = Host::start(&small.0);
     host.goes_on(0..100);
     drop(host);
-    let other = small.0.join("of somebody else");
-    let mut file = File::create(&other).expect("there is room for a name");
-    // To the last byte.
-    while file.write_all(&[1; 4096]).is_ok() {}
-    drop(file);
+    std::fs::remove_file(small.0.join("reserve")).expect("it has a reserve");
+    let other = small.fill("other");
     let mut host = Host::start(&small.0);
     assert!(host.replica.applied() >= 99);
     host.replica.learn(99, batch(99));
