@@ -51,6 +51,15 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
 }
 
+/// Who may confirm a change.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Witness {
+    /// For a removal: a follower may not know yet that the replica was added.
+    Leader,
+    /// For a replica that joins, also a follower once a request has failed: the next election may need the vote of that replica.
+    Any,
+}
+
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.
 #[derive(Clone, Debug)]
 pub struct Admin {
@@ -78,11 +87,11 @@ impl Admin {
     /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that.
     pub fn remove(&self, name: &str) -> io::Result<Members> {
         let identity = crate::identity(name);
-        self.change(&format!("remove {identity}"), |members| members.place(identity).is_none())
+        self.change(&format!("remove {identity}"), |members| members.place(identity).is_none(), Witness::Leader)
     }
 
     pub(crate) fn add(&self, member: Member) -> io::Result<Members> {
-        self.change(&format!("add {member}"), |members| members.place(member.peer).is_some())
+        self.change(&format!("add {member}"), |members| members.place(member.peer).is_some(), Witness::Any)
     }
 
     /// A replica closes its connections for a moment when the members change.
@@ -100,13 +109,24 @@ impl Admin {
     }
 
     /// Asks until it is as wished.
-    fn change(&self, question: &str, is_so: impl Fn(&Members) -> bool) -> io::Result<Members> {
+    fn change(&self, question: &str, is_so: impl Fn(&Members) -> bool, witness: Witness) -> io::Result<Members> {
         let mut known: Vec<Location> = self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
         if known.is_empty() {
             known = self.members()?.list.iter().filter_map(Location::of).collect();
         }
         let others = known.into_iter().map(|location| location.clients).collect();
-        repeat(&self.address, others, |at| ask(&self.access, at, question), is_so)
+        let mut has_failed = false;
+        let request = |at: &Address| {
+            let known = || ask(&self.access, at, "").map(|text| Members::parse(&text).filter(&is_so));
+            if has_failed
+                && witness == Witness::Any
+                && let Some(members) = known()?
+            {
+                return Ok(members.to_string());
+            }
+            ask(&self.access, at, question).inspect_err(|_| has_failed = true)
+        };
+        repeat(&self.address, others, request, &is_so)
     }
 }
 

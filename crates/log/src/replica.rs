@@ -238,6 +238,7 @@ impl<S: StateMachine> Replica<S> {
         let has_applied = self.leadership.timer.turn(now, patience, self.applied);
         if has_applied {
             self.clock.applied_at = now;
+            self.leadership.demand = None;
             // The window has moved.
             self.bypass_suspect(node, now);
         } else if std::mem::take(&mut self.commands.has_first) || !self.waits() {
@@ -260,10 +261,14 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Whether a client, or a slot, waits for the next decision.
+    /// Whether anything waits for the next decision.
     #[inline]
     fn waits(&self) -> bool {
-        self.commands.open > 0 || !self.decisions.is_empty() || !self.forwarded.to_propose.is_empty() || self.read_to() > self.applied
+        self.commands.open > 0
+            || !self.decisions.is_empty()
+            || !self.forwarded.to_propose.is_empty()
+            || self.read_to() > self.applied
+            || self.leadership.demand.is_some()
     }
 
     /// The `k`th slot that is not applied has decided this.

@@ -3,6 +3,7 @@
 mod cluster;
 mod commands;
 mod divergence;
+mod idle;
 mod log;
 mod members;
 mod sharing;

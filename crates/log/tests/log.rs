@@ -61,6 +61,36 @@ fn without(strike: impl Fn(&mut World)) {
     assert!(silences[25] < 3 * TIMEOUT, "{silences:?}");
 }
 
+#[test]
+fn a_restarted_replica_takes_part_again_without_clients() {
+    // How many replicas, which are gone, which lose their votes, a broken link, and whether p0 still leads then.
+    for (n, gone, restarted, cut, stays) in [
+        (3, &[][..], &[0][..], None, false),
+        (5, &[], &[0, 1], None, false),
+        (5, &[1], &[0], None, false),
+        (5, &[0], &[3], None, false),
+        (3, &[], &[1], None, true),
+        (3, &[], &[1], Some(Cut::OneWay(1, 0)), true),
+    ] {
+        for seed in (0..30).step_by(3) {
+            let case = format!("seed {seed}: of {n}, {gone:?} gone and {restarted:?} restarted");
+            let mut world = World::new(n, seed, 0, MS / 5);
+            world.start();
+            world.until(5 * TIMEOUT, false);
+            gone.iter().for_each(|k| world.hosts[*k].alive = false);
+            restarted.iter().for_each(|k| world.restart(*k));
+            assert!(restarted.iter().all(|k| !world.hosts[*k].replica.is_member()), "{case}");
+            world.net.cut = cut.map(|cut| (u64::MAX, cut));
+            world.until(world.now + 80 * TIMEOUT, false);
+            assert!(restarted.iter().all(|k| world.hosts[*k].replica.is_member()), "{case}\n{}", world.told());
+            assert_eq!(world.hosts[2].replica.leader() == Pid::new(0), stays, "{case}\n{}", world.told());
+            let applied = world.hosts[2].replica.applied();
+            world.heal(&case);
+            assert_eq!(world.hosts[2].replica.applied(), applied, "{case}: the log is idle again");
+        }
+    }
+}
+
 /// A replica that is cut off from the leader forwards its commands through others, and repeatedly catches up from them.
 #[test]
 fn a_replica_apart_from_the_leader_serves_its_clients() {

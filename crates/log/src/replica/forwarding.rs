@@ -142,10 +142,13 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Commands to propose. No commands at all: a replica waits for slots to pass before it may vote.
+    /// Commands to propose. No commands at all: the sender waits for slots to pass.
     fn take_forwarded(&mut self, incarnation: u64, records: &[u8]) {
         if records.is_empty() {
-            self.proposals.empty_slots = WINDOW;
+            if self.leader() == self.me || self.leader_of(self.applied) == self.me {
+                self.proposals.empty_slots = WINDOW;
+            }
+            self.demand_progress();
         } else {
             self.forwarded.to_propose.push(incarnation, records);
         }

@@ -6,6 +6,8 @@
 //!
 //! A replica whose clients wait for a silent leader proposes itself in all slots of the window that the leader has not opened. That is its candidacy;
 //! the first one that is decided elects a leader. A leader can also name its successor: before it stops, or where another replica has all the clients.
+//!
+//! An idle log elects no leader. So what else needs the log to advance, a restarted replica or a change of members, makes a [`Demand`].
 
 use super::{ForwardReason, Replica, WINDOW};
 use crate::batch::Batch;
@@ -30,6 +32,16 @@ pub(super) struct Leadership {
     /// How many slots in a row had commands of own clients alone.
     own_slots: u64,
     pub(super) timer: ElectionTimer,
+    pub(super) demand: Option<Demand>,
+}
+
+/// The log is to advance, even without commands. Any applied slot meets the demand; the caller repeats it as long as it needs more.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Demand {
+    /// The leader may not know of it, so its silence means nothing yet.
+    New,
+    /// This replica has asked the leader for empty slots.
+    PassedOn,
 }
 
 /// From this slot on a replica leads, until the next term begins.
@@ -101,6 +113,7 @@ impl Leadership {
             successor: None,
             own_slots: 0,
             timer: ElectionTimer::default(),
+            demand: None,
         }
     }
 
@@ -189,7 +202,14 @@ impl<S: StateMachine> Replica<S> {
         self.leadership.successor = Some(successor);
     }
 
-    /// Nothing was applied for a time-out: the leader has stopped, or a decision was missed. Opens the slots that are missing. If clients wait, all that the
+    /// Makes sure that another slot is decided, by an election if the leader is silent.
+    pub(crate) fn demand_progress(&mut self) {
+        if self.is_member() {
+            self.leadership.demand.get_or_insert(Demand::New);
+        }
+    }
+
+    /// Nothing was applied for a time-out: the leader has stopped, or a decision was missed. Opens the slots that are missing. If clients or a demand wait, all that the
     /// leader has not opened, too: so another replica leads soon.
     pub(super) fn time_out(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.leadership.timer.expired += 1;
@@ -201,7 +221,14 @@ impl<S: StateMachine> Replica<S> {
             self.open_slot(slot, node, now);
         }
         if self.commands.open == 0 && self.forwarded.to_propose.is_empty() {
-            return;
+            match self.leadership.demand {
+                None => return,
+                Some(Demand::New) => {
+                    self.leadership.demand = Some(Demand::PassedOn);
+                    return self.receive(ForwardReason::PassOn, self.incarnation, &[]);
+                }
+                Some(Demand::PassedOn) => {}
+            }
         }
         // The leader of the next slot. One that was elected since then had no time to propose anything.
         let leader = self.leader_of(self.applied);

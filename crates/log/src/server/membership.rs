@@ -19,6 +19,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let changed = match question.split_once(' ') {
             None => None,
             Some(_) if leader != self.me => {
+                self.replica.demand_progress();
                 let address = self.peers.list.get(leader.index()).and_then(|peer| peer.endpoints.clients.address());
                 return address.map_or("wait".into(), |address| format!("ask {address}"));
             }

@@ -85,7 +85,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !self.replica.knows_place() {
             self.ask(self.others(), clients, kind::WHERE, &[&own]);
         } else if !self.replica.is_member() {
-            self.ask(std::iter::once(self.replica.forwards_to().index()), clients, kind::COMMANDS, &[&own]);
+            // Not the leader alone: it may be gone, or be this replica.
+            self.ask(self.others(), clients, kind::COMMANDS, &[&own]);
         }
     }
 

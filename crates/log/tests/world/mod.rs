@@ -65,6 +65,7 @@ pub struct Host {
     looked: u64,
     /// How often it has asked for the log: another one each time.
     asks: usize,
+    asks_for_slots_at: u64,
     /// What each client waits for, as places in the history.
     waits: Vec<VecDeque<usize>>,
     /// Its first command there: another client had the place before.
@@ -138,6 +139,7 @@ impl Host {
             paused: 0,
             looked: 0,
             asks: 0,
+            asks_for_slots_at: 0,
             waits: vec![VecDeque::new(); CLIENTS as usize],
             first: (0..CLIENTS).map(|session| replica.next(session)).collect(),
             disk,
@@ -202,7 +204,7 @@ impl World {
     }
 
     /// A replica loses its memory and starts again, if enough others remember.
-    fn restart(&mut self, who: usize) {
+    pub fn restart(&mut self, who: usize) {
         let n = self.hosts.len();
         let mut others: Vec<u64> = vec![];
         for k in (0..n).map(|k| (who + 1 + k) % n).take(n - 1) {
@@ -340,7 +342,7 @@ impl World {
         self.tell_clients(k);
         let writes = self.write(k);
         self.record(k);
-        let Host { node, replica, asks, places, me, .. } = &mut self.hosts[k];
+        let Host { node, replica, asks, asks_for_slots_at, places, me, .. } = &mut self.hosts[k];
         let (mut out, mut frame) = (vec![], vec![]);
         while let Some(to) = node.poll_transmit(&mut frame) {
             out.push((to, Flight::Frame(me.index(), frame.clone())));
@@ -348,9 +350,11 @@ impl World {
         while let Some((to, errand, origin, records)) = replica.forward() {
             out.push((to, Flight::Commands(errand, origin, records.to_vec())));
         }
-        if !replica.is_member() {
+        if !replica.is_member() && now >= *asks_for_slots_at {
             // It wants slots to pass until it may take part.
-            out.push((replica.forwards_to(), Flight::Commands(ForwardReason::Propose, replica.incarnation(), vec![])));
+            *asks_for_slots_at = now + 100 * MS;
+            let request = Flight::Commands(ForwardReason::Propose, replica.incarnation(), vec![]);
+            out.extend(Pid::all(n).filter(|to| to != me).map(|to| (to, request.clone())));
         }
         if replica.is_behind() && n > 1 {
             *asks += 1;
@@ -569,7 +573,7 @@ impl World {
         self.recordings.replay(decided).unwrap_or_else(|what| panic!("{case}: {what}"))
     }
 
-    /// The network heals, and every live replica gets its outstanding answers and catches up.
+    /// The network heals, and every live replica gets its outstanding answers, catches up and takes part.
     pub fn heal(&mut self, case: &str) {
         (self.net, self.disks) = (Network { delay: 100_000, ..Network::default() }, MS);
         self.hosts.iter_mut().for_each(|host| host.slow = 0);
@@ -577,7 +581,8 @@ impl World {
             self.until(self.now + 40 * TIMEOUT, false);
             let up = || self.hosts.iter().filter(|host| host.alive);
             let at = up().map(|host| host.replica.applied()).max();
-            if up().all(|host| host.waits.iter().all(VecDeque::is_empty) && Some(host.replica.applied()) == at) {
+            if up().all(|host| host.waits.iter().all(VecDeque::is_empty) && Some(host.replica.applied()) == at && host.replica.is_member())
+            {
                 break;
             }
         }
@@ -586,6 +591,7 @@ impl World {
         for (k, host) in self.hosts.iter().enumerate().filter(|(_, host)| host.alive) {
             assert!(host.waits.iter().all(VecDeque::is_empty), "{case}: the clients of {k} have no answers\n{}", self.told());
             assert_eq!(Some(host.replica.applied()), most, "{case}: {k} is behind\n{}", self.told());
+            assert!(host.replica.is_member(), "{case}: {k} does not take part\n{}", self.told());
             let live = host.node.live();
             assert!(live <= WINDOW, "{case}: {live} instances run at {k}, and nobody needs so many\n{}", self.told());
         }
