@@ -51,13 +51,37 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
 }
 
-/// Who may confirm a change.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Witness {
-    /// For a removal: a follower may not know yet that the replica was added.
-    Leader,
-    /// For a replica that joins, also a follower once a request has failed: the next election may need the vote of that replica.
-    Any,
+/// A change of the members.
+#[derive(Clone, Copy)]
+enum Change {
+    /// `has_log`: the replica has run before, so it may be a member since an earlier incarnation.
+    Add {
+        member: Member,
+        has_log: bool,
+    },
+    Remove(SocketAddr),
+}
+
+impl Change {
+    fn request(self) -> String {
+        match self {
+            Change::Add { member, .. } => format!("add {member}"),
+            Change::Remove(identity) => format!("remove {identity}"),
+        }
+    }
+
+    /// Whether it is done, given the members that the leader knows.
+    fn is_done(self, members: &Members) -> bool {
+        match self {
+            Change::Add { member, .. } => members.place(member.peer).is_some(),
+            Change::Remove(identity) => members.place(identity).is_none(),
+        }
+    }
+
+    /// The same for a follower, which may have missed the opposite change before this one.
+    fn is_done_at_follower(self, members: &Members) -> bool {
+        matches!(self, Change::Add { member, has_log } if members.list.contains(&member) || has_log && self.is_done(members))
+    }
 }
 
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.
@@ -86,12 +110,11 @@ impl Admin {
 
     /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that.
     pub fn remove(&self, name: &str) -> io::Result<Members> {
-        let identity = crate::identity(name);
-        self.change(&format!("remove {identity}"), |members| members.place(identity).is_none(), Witness::Leader)
+        self.change(Change::Remove(crate::identity(name)))
     }
 
-    pub(crate) fn add(&self, member: Member) -> io::Result<Members> {
-        self.change(&format!("add {member}"), |members| members.place(member.peer).is_some(), Witness::Any)
+    pub(crate) fn add(&self, member: Member, has_log: bool) -> io::Result<Members> {
+        self.change(Change::Add { member, has_log })
     }
 
     /// A replica closes its connections for a moment when the members change.
@@ -109,24 +132,13 @@ impl Admin {
     }
 
     /// Asks until it is as wished.
-    fn change(&self, question: &str, is_so: impl Fn(&Members) -> bool, witness: Witness) -> io::Result<Members> {
+    fn change(&self, change: Change) -> io::Result<Members> {
         let mut known: Vec<Location> = self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
         if known.is_empty() {
             known = self.members()?.list.iter().filter_map(Location::of).collect();
         }
         let others = known.into_iter().map(|location| location.clients).collect();
-        let mut has_failed = false;
-        let request = |at: &Address| {
-            let known = || ask(&self.access, at, "").map(|text| Members::parse(&text).filter(&is_so));
-            if has_failed
-                && witness == Witness::Any
-                && let Some(members) = known()?
-            {
-                return Ok(members.to_string());
-            }
-            ask(&self.access, at, question).inspect_err(|_| has_failed = true)
-        };
-        repeat(&self.address, others, request, &is_so)
+        repeat(&self.address, others, |at, question| ask(&self.access, at, question), change)
     }
 }
 
@@ -134,17 +146,24 @@ impl Admin {
 fn repeat(
     first: &Address,
     others: Vec<Address>,
-    mut ask: impl FnMut(&Address) -> io::Result<String>,
-    is_so: impl Fn(&Members) -> bool,
+    mut ask: impl FnMut(&Address, &str) -> io::Result<String>,
+    change: Change,
 ) -> io::Result<Members> {
     let mut others = others.into_iter().chain([first.clone()]).cycle();
-    let (mut at, mut waited) = (first.clone(), Duration::ZERO);
+    let (mut at, mut waited, mut has_failed) = (first.clone(), Duration::ZERO, false);
     while waited < CHANGE_TIMEOUT {
-        match ask(&at) {
+        match ask(&at, &change.request()) {
             Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
-                (Some(members), _) if is_so(&members) => return Ok(members),
+                (Some(members), _) if change.is_done(&members) => return Ok(members),
                 (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
-                (_, Some(("ask", leader))) => at = leader.parse().unwrap_or(at),
+                (_, Some(("ask", leader))) => {
+                    // If the leader is down, the next election may need the vote of the replica that waits here.
+                    let known = has_failed.then(|| Members::parse(&ask(&at, "").ok()?)).flatten();
+                    if let Some(members) = known.filter(|members| change.is_done_at_follower(members)) {
+                        return Ok(members);
+                    }
+                    at = leader.parse().unwrap_or(at);
+                }
                 // The change has just begun.
                 _ => {}
             },
@@ -152,13 +171,16 @@ fn repeat(
                 if error.kind() == io::ErrorKind::TimedOut {
                     waited += PATIENCE;
                 }
-                at = others.next().unwrap_or(at);
+                (at, has_failed) = (others.next().unwrap_or(at), true);
             }
         }
         std::thread::park_timeout(PAUSE);
         waited += PAUSE;
     }
-    Err(io::Error::new(io::ErrorKind::TimedOut, "the change was not decided in time; is a majority of the replicas up?"))
+    Err(io::Error::new(
+        io::ErrorKind::TimedOut,
+        "the change was not decided in time; is a majority of the replicas up, also of those that remain?",
+    ))
 }
 
 /// The members, as the replica at this address knows them.
@@ -174,7 +196,7 @@ pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Member
 /// # Errors
 /// If no replica answers, or the request is refused.
 pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::Result<Members> {
-    Admin::new(access, client_address.into()).add(member)
+    Admin::new(access, client_address.into()).add(member, false)
 }
 
 /// Removes the replica with this address.
@@ -190,14 +212,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_at_a_frozen_leader_fails_in_time() {
+    fn at_a_frozen_leader_a_change_is_confirmed_by_a_follower_or_fails_in_time() {
         let follower: Address = "127.0.0.1:1".parse().expect("an address");
-        let mut timeouts = 0;
-        let ask = |at: &Address| {
-            timeouts += u32::from(*at != follower);
-            if *at == follower { Ok("ask 127.0.0.1:2".into()) } else { Err(io::ErrorKind::TimedOut.into()) }
-        };
-        assert_eq!(repeat(&follower, vec![], ask, |_| true).expect_err("no leader answers").kind(), io::ErrorKind::TimedOut);
-        assert_eq!(PATIENCE * timeouts, CHANGE_TIMEOUT);
+        let at = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        let member = |life| Member { peer: at(3), door: at(4), life };
+        let known = Members { epoch: 1, list: vec![member(7)] };
+        for (case, change, is_confirmed) in [
+            ("this incarnation was added", Change::Add { member: member(7), has_log: false }, true),
+            ("a member restarts", Change::Add { member: member(8), has_log: true }, true),
+            ("the follower may have missed a removal", Change::Add { member: member(8), has_log: false }, false),
+            ("the follower may have missed a join", Change::Remove(at(5)), false),
+        ] {
+            let mut timeouts = 0;
+            let ask = |at: &Address, question: &str| {
+                if *at != follower {
+                    timeouts += 1;
+                    return Err(io::ErrorKind::TimedOut.into());
+                }
+                Ok(if question.is_empty() { known.to_string() } else { "ask 127.0.0.1:2".into() })
+            };
+            let answer = repeat(&follower, vec![], ask, change).map_err(|error| error.kind());
+            let expected = if is_confirmed { (Ok(known.clone()), PATIENCE) } else { (Err(io::ErrorKind::TimedOut), CHANGE_TIMEOUT) };
+            assert_eq!((answer, PATIENCE * timeouts), expected, "{case}");
+        }
     }
 }

@@ -16,6 +16,7 @@ use crate::files::ReadsDisk;
 use crate::journal::{Journal, Reading, Write, write_snapshot_file};
 use crate::machine::StateMachine;
 use crate::replica::{Past, Replica};
+use heardof_core::Pid;
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::{Owner, Refusal};
@@ -256,16 +257,7 @@ impl Disk {
     /// The same, but what is found goes to `reader` as far as it takes it.
     pub(crate) fn open_with(folder: &Path, owner: Owner, reader: &mut dyn ReadsDisk) -> Result<(Disk, Past), NetError> {
         let fail = |error| NetError::Storage { process: owner.process, path: folder.to_path_buf(), error };
-        std::fs::create_dir_all(folder).map_err(fail)?;
-        if let Ok(why) = std::fs::read_to_string(folder.join(DIVERGED)) {
-            return Err(NetError::File { path: folder.join(DIVERGED), error: io::Error::other(why) });
-        }
-        let lock = File::create(folder.join("lock")).map_err(fail)?;
-        match lock.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(NetError::Locked { path: folder.to_path_buf(), process: owner.process }),
-            Err(TryLockError::Error(error)) => return Err(fail(error)),
-        }
+        let lock = Disk::lock(folder, owner.process)?;
         let path = |name: &str, number: u64| folder.join(format!("{name}.{number}"));
         let refused = |path: PathBuf| move |refusal| NetError::Refused { path, refusal };
         let snapshots = numbers(folder, "snapshot").map_err(fail)?;
@@ -435,6 +427,21 @@ impl Disk {
     /// Whether a replica has run in this folder.
     pub(crate) fn exists(folder: &Path) -> bool {
         numbers(folder, "journal").is_ok_and(|journals| !journals.is_empty())
+    }
+
+    /// Creates the folder if necessary, and keeps other replicas out of it while the returned file is open.
+    pub(crate) fn lock(folder: &Path, process: Pid) -> Result<File, NetError> {
+        let fail = |error| NetError::Storage { process, path: folder.to_path_buf(), error };
+        std::fs::create_dir_all(folder).map_err(fail)?;
+        if let Ok(why) = std::fs::read_to_string(folder.join(DIVERGED)) {
+            return Err(NetError::File { path: folder.join(DIVERGED), error: io::Error::other(why) });
+        }
+        let lock = File::create(folder.join("lock")).map_err(fail)?;
+        match lock.try_lock() {
+            Ok(()) => Ok(lock),
+            Err(TryLockError::WouldBlock) => Err(NetError::Locked { path: folder.to_path_buf(), process }),
+            Err(TryLockError::Error(error)) => Err(fail(error)),
+        }
     }
 
     /// No replica is to start from this folder again, for this reason.

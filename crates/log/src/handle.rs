@@ -62,7 +62,7 @@ impl<S: State> std::fmt::Debug for Log<S> {
 
 impl<S: State> Log<S> {
     /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part, for which it needs a majority of the
-    /// others.
+    /// others, and all of them when the log begins.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.

@@ -137,7 +137,10 @@ impl Admission {
         let reported = admin.progress().map_err(failed)?.into_iter().filter_map(|replica| replica.location).collect();
         let (members, standing) = if let Start::Join(_) = start {
             let member = own.member(new_number());
-            let members = admin.add(member).map_err(failed)?;
+            let folder = config.storage.as_deref();
+            // A member that cannot start would count towards every majority.
+            folder.map(|folder| Disk::lock(folder, Pid::new(0))).transpose()?;
+            let members = admin.add(member, folder.is_some_and(Disk::exists)).map_err(failed)?;
             let standing = if members.list.contains(&member) { Standing::Joined } else { Standing::Member };
             (members, standing)
         } else {

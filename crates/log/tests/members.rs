@@ -1,6 +1,6 @@
 //! Replicas that come, go, and come back with what they have on their disks.
 
-use crate::cluster::{Command, Counters, add, configs, open};
+use crate::cluster::{Command, Counters, add, configs, eventually, open};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
 use std::path::{Path, PathBuf};
@@ -75,4 +75,36 @@ fn a_log_goes_on_from_one_folder() {
     logs.iter().rev().for_each(|log| log.close().wait().expect("it ends"));
     Log::recover(&configs[1], Counters::default()).expect("it has a log");
     assert_eq!(add(&open(&configs[1..])[0], "a", 1), Ok(8));
+}
+
+#[test]
+fn a_replica_without_a_usable_folder_is_not_added() {
+    let folder = folder("unusable");
+    let first = Config { storage: Some(folder.clone()), ..configs(1).remove(0) };
+    let address = first.client_addresses[0].clone();
+    let _running = open(&[first]);
+    for (case, storage) in [("in use", folder.clone()), ("below a file", folder.join("lock/data"))] {
+        let new = Config { storage: Some(storage), ..configs(1).remove(0) };
+        assert!(Log::<Counters>::join(new, address.clone()).wait().is_err(), "{case}");
+        assert_eq!(Admin::new(&Access::default(), address.clone()).members().expect("it answers").list.len(), 1, "{case}");
+    }
+}
+
+/// Without the removed replica, no majority would decide the slots that the one with the empty folder waits for.
+#[test]
+fn a_removal_waits_until_a_majority_of_the_rest_votes() {
+    let folder = folder("rest");
+    let configs: Vec<Config> =
+        configs(3).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect();
+    let logs = open(&configs);
+    logs[2].close().wait().expect("it ends");
+    std::fs::remove_dir_all(folder.join("2")).expect("it was there");
+    assert_eq!(add(&logs[0], "a", 1), Ok(1));
+    let (admin, name) = (Admin::new(&Access::default(), configs[0].client_addresses[0].clone()), configs[1].peer_addresses[1].to_string());
+    let removal = std::thread::spawn(move || admin.remove(&name));
+    let opening = std::thread::spawn(move || open(&configs[2..]));
+    eventually("it takes part again", || opening.is_finished());
+    let _again = opening.join().expect("it runs");
+    assert_eq!(removal.join().expect("it ends").expect("it is removed").list.len(), 2);
+    assert_eq!(add(&logs[0], "a", 1), Ok(2));
 }

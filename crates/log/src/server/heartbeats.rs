@@ -1,12 +1,12 @@
 //! Replicas ask each other five times a second how far they are. From the answers follow readiness, lag and new addresses.
 //!
-//! No decision of the log depends on a heartbeat. It is sent as a question about the members, which earlier releases answer with some text
+//! The safety of the log depends on no heartbeat. One is sent as a question about the members, which earlier releases answer with some text
 //! instead of closing the connection.
 
 use super::messages::{frame, kind};
 use super::{Protocol, Server};
 use crate::progress::{Callee, Health, Heartbeat, Progress, Role, Sender};
-use crate::{Event, StateMachine};
+use crate::{Event, Members, StateMachine};
 use heardof_net::{ClientId, Clients};
 use std::collections::BTreeMap;
 
@@ -43,6 +43,10 @@ impl Contact {
     fn role(&self, now: u64) -> Role {
         self.answered.filter(|(at, _)| now < at + SILENT).map_or(Role::Silent, |(_, role)| role)
     }
+}
+
+fn votes(replica: &Progress) -> bool {
+    matches!(replica.role, Role::Leader | Role::Follower | Role::Earlier)
 }
 
 impl Heartbeats {
@@ -184,10 +188,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         members.chain(learners.values().map(|(progress, _)| progress.clone())).collect()
     }
 
+    /// Whether a majority of these members answers and may vote.
+    pub(super) fn has_majority_of(&self, members: &Members) -> bool {
+        2 * self.progress().iter().filter(|replica| votes(replica) && members.place(replica.identity).is_some()).count()
+            > members.list.len()
+    }
+
     fn update_health(&mut self) {
         self.heartbeats.learners.retain(|_, (_, at)| self.now < *at + SILENT);
         let replicas = self.progress();
-        let voters = replicas.iter().filter(|replica| matches!(replica.role, Role::Leader | Role::Follower | Role::Earlier)).count();
+        let voters = replicas.iter().filter(|replica| votes(replica)).count();
         let is_ready = self.replica.knows_log() && !self.catch_up.is_fetching() && 2 * voters > self.replica.place().1;
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         self.heartbeats.health = Health { is_ready, replicas: replicas.into(), verified, differing };

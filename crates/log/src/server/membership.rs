@@ -42,6 +42,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             // As far as it is applied here: a replica that has just joined does not know yet.
             None => self.replica.members().to_string(),
             Some(Err(why)) => format!("error {why}"),
+            // The rest could decide nothing, not even the slots after which a restarted replica votes again.
+            Some(Ok(members)) if members.list.len() < self.members.list.len() && !self.has_majority_of(&members) => "wait".into(),
             Some(Ok(members)) => {
                 self.replica.change(members);
                 "wait".into()
