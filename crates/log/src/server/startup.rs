@@ -73,8 +73,10 @@ impl Startup {
             let answered = self.heard.iter().map(|(who, state)| (*who, state.incarnation));
             return Some(Start::First(theirs.unwrap_or_else(|| Incarnations(answered.chain([(self.me, self.incarnation)]).collect()))));
         }
-        // They meet every majority of which an earlier incarnation may have been.
-        (remember().count() >= self.n.div_ceil(2)).then(|| Start::Again(remember().map(|(applied, _)| applied).max().unwrap_or(0)))
+        // Half of all meet every majority of which an earlier incarnation may have been. In a new log it takes more: if the other half
+        // abstained, no majority would decide the slots that it waits for.
+        let enough = if is_first { self.n / 2 + 1 } else { self.n.div_ceil(2) };
+        (remember().count() >= enough).then(|| Start::Again(remember().map(|(applied, _)| applied).max().unwrap_or(0)))
     }
 }
 
@@ -184,6 +186,18 @@ mod tests {
             }
         }
         worlds
+    }
+
+    #[test]
+    fn a_new_log_has_a_majority_that_votes_however_many_begin_first() {
+        for (n, begun) in (2..=8).flat_map(|n| (0..n).map(move |begun| (n, begun))) {
+            let first = Incarnations((0..n).map(|who| (who, 0)).collect());
+            let state =
+                |who| if who < begun { PeerState { incarnation: 0, applied: Some(0), first: first.clone() } } else { PeerState::default() };
+            let mut startup = Startup::new(n - 1, 0, n.into());
+            let start = (0..n - 1).find_map(|who| startup.heard(who, state(who))).expect("all have answered");
+            assert!(start == Start::First(first) || 2 * begun > n, "{begun} of {n} have begun: {start:?}");
+        }
     }
 
     #[test]
