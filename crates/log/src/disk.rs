@@ -17,11 +17,11 @@ use crate::journal::{Journal, Reading, Write, write_snapshot_file};
 use crate::machine::StateMachine;
 use crate::replica::{Past, Replica};
 use heardof_core::Pid;
-use heardof_net::NetError;
+use heardof_net::{FileLock, NetError};
 use heardof_node::InstanceId;
 use heardof_node::storage::{Owner, Refusal};
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Seek, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -58,7 +58,7 @@ const DIVERGED: &str = "diverged";
 pub struct Disk {
     folder: PathBuf,
     owner: Owner,
-    _lock: File,
+    _lock: FileLock,
     /// What is written to; none before [`begin`](Disk::begin).
     open: Option<Open>,
     number: u64,
@@ -429,19 +429,14 @@ impl Disk {
         numbers(folder, "journal").is_ok_and(|journals| !journals.is_empty())
     }
 
-    /// Creates the folder if necessary, and keeps other replicas out of it while the returned file is open.
-    pub(crate) fn lock(folder: &Path, process: Pid) -> Result<File, NetError> {
+    /// Creates the folder if necessary, and keeps other replicas out of it.
+    pub(crate) fn lock(folder: &Path, process: Pid) -> Result<FileLock, NetError> {
         let fail = |error| NetError::Storage { process, path: folder.to_path_buf(), error };
         std::fs::create_dir_all(folder).map_err(fail)?;
         if let Ok(why) = std::fs::read_to_string(folder.join(DIVERGED)) {
             return Err(NetError::File { path: folder.join(DIVERGED), error: io::Error::other(why) });
         }
-        let lock = File::create(folder.join("lock")).map_err(fail)?;
-        match lock.try_lock() {
-            Ok(()) => Ok(lock),
-            Err(TryLockError::WouldBlock) => Err(NetError::Locked { path: folder.to_path_buf(), process }),
-            Err(TryLockError::Error(error)) => Err(fail(error)),
-        }
+        FileLock::acquire(&folder.join("lock")).map_err(fail)?.ok_or_else(|| NetError::Locked { path: folder.to_path_buf(), process })
     }
 
     /// No replica is to start from this folder again, for this reason.

@@ -7,12 +7,12 @@
 //! The file grows with every round. It is compacted at the start, and when it has grown to several times its compacted length: a new file
 //! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use.
 
-use crate::NetError;
+use crate::{FileLock, NetError};
 use heardof_core::Pid;
 use heardof_node::InstanceId;
 use heardof_node::storage::{self, Entry, Log, Owner};
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -54,7 +54,7 @@ pub(crate) struct Disk {
     path: PathBuf,
     /// Locked while the process runs. The log itself cannot be the lock: compaction replaces it, and a process that had just opened the old
     /// file would find it unlocked.
-    _lock: File,
+    _lock: FileLock,
     pub(crate) medium: Box<dyn Medium>,
     log: Log,
     length: u64,
@@ -97,12 +97,7 @@ impl Disk {
         let process = owner.process;
         let [path, lock] = ["log", "lock"].map(|extension| folder.join(format!("{process}.{extension}")));
         std::fs::create_dir_all(folder).map_err(failed(process, folder))?;
-        let held = File::create(&lock).map_err(failed(process, &lock))?;
-        match held.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(NetError::Locked { path, process }),
-            Err(TryLockError::Error(error)) => return Err(failed(process, &lock)(error)),
-        }
+        let Some(held) = FileLock::acquire(&lock).map_err(failed(process, &lock))? else { return Err(NetError::Locked { path, process }) };
         let fail = failed(process, &path);
         let bytes = match std::fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => vec![],

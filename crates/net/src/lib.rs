@@ -23,6 +23,7 @@ mod host;
 mod listener;
 mod load;
 mod local;
+mod lock;
 mod queue;
 mod refused;
 mod serve;
@@ -46,6 +47,7 @@ pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
+pub use lock::FileLock;
 pub use refused::{Refused, Why};
 pub use serve::{SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 pub use thread::{Scheduler, SharedThread};

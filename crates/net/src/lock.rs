@@ -1,0 +1,48 @@
+//! The lock that keeps a second process out of stored data.
+
+use std::fs::{File, TryLockError};
+use std::io;
+use std::path::Path;
+
+/// An exclusive lock on a file, held until this is dropped.
+#[derive(Debug)]
+pub struct FileLock(File);
+
+impl FileLock {
+    /// Creates the file and locks it. Returns `None` if it is locked already.
+    ///
+    /// # Errors
+    /// If the file cannot be created, or its file system has no locks.
+    pub fn acquire(path: &Path) -> io::Result<Option<FileLock>> {
+        let file = File::create(path)?;
+        match file.try_lock() {
+            Ok(()) => Ok(Some(FileLock(file))),
+            Err(TryLockError::WouldBlock) => Ok(None),
+            Err(TryLockError::Error(error)) => Err(error),
+        }
+    }
+}
+
+impl Drop for FileLock {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process that another thread is starting has a copy of the descriptor until its `exec`.
+        let _ = self.0.unlock();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lock_ends_although_a_copy_of_its_descriptor_is_open() {
+        let path = std::env::temp_dir().join(format!("heardof-lock-{}", std::process::id()));
+        let acquire = || FileLock::acquire(&path).expect("the file can be created");
+        let lock = acquire().expect("it is free");
+        let _inherited = lock.0.try_clone().expect("a copy");
+        assert!(acquire().is_none());
+        drop(lock);
+        assert!(acquire().is_some());
+        std::fs::remove_file(&path).expect("it is there");
+    }
+}
