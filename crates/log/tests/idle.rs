@@ -1,15 +1,14 @@
 //! A cluster without clients whose leader is gone. What needs the log to advance must cause the election that no command causes.
 
 use crate::cluster::{add, configs, eventually, open};
-use crate::members::folder;
+use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log};
 
 /// Stopped replicas whose folders have one command, the leader first. It stops last, so it cannot hand over.
 fn stopped(name: &str, n: usize) -> Vec<Config> {
     let folder = folder(name);
-    let mut configs: Vec<Config> =
-        configs(n).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect();
+    let mut configs = with_disks(n, &folder);
     let mut logs = open(&configs);
     assert_eq!(add(&logs[0], "a", 1), Ok(1));
     let leader = logs.iter().position(|log| log.status().leads).unwrap_or(0);

@@ -12,11 +12,15 @@ pub fn folder(name: &str) -> PathBuf {
     folder
 }
 
+/// Configurations of so many replicas, each with a subfolder named by its process id.
+pub fn with_disks(n: usize, folder: &Path) -> Vec<Config> {
+    configs(n).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect()
+}
+
 #[test]
 fn a_log_on_disks_outlives_its_program() {
     let folder = folder("outlives");
-    let configs: Vec<Config> =
-        configs(3).into_iter().enumerate().map(|(k, config)| Config { storage: Some(folder.join(k.to_string())), ..config }).collect();
+    let configs = with_disks(3, &folder);
     for life in 1..=3 {
         let logs = open(&configs);
         assert_eq!(add(&logs[life % 3], "lives", 1), Ok(life as u64));
@@ -68,8 +72,7 @@ fn handles_outlive_changes_of_the_replicas() {
 #[test]
 fn a_log_goes_on_from_one_folder() {
     let folder = folder("recovered");
-    let configs: Vec<Config> =
-        configs(2).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect();
+    let configs = with_disks(2, &folder);
     let logs = open(&configs);
     assert_eq!(add(&logs[0], "a", 7), Ok(7));
     logs.iter().rev().for_each(|log| log.close().wait().expect("it ends"));
@@ -94,8 +97,7 @@ fn a_replica_without_a_usable_folder_is_not_added() {
 #[test]
 fn a_removal_waits_until_a_majority_of_the_rest_votes() {
     let folder = folder("rest");
-    let configs: Vec<Config> =
-        configs(3).into_iter().map(|config| Config { storage: Some(folder.join(config.me.to_string())), ..config }).collect();
+    let configs = with_disks(3, &folder);
     let logs = open(&configs);
     logs[2].close().wait().expect("it ends");
     std::fs::remove_dir_all(folder.join("2")).expect("it was there");
