@@ -3,6 +3,7 @@
 //! Each rule looks at one file or manifest and returns findings; [`run`] walks the tree. A rule that cannot fail is worthless, so the
 //! tests below feed every rule a text that breaks it.
 
+mod profiles;
 mod structure;
 
 use std::fmt;
@@ -131,7 +132,9 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
         "../fuzz",
     ]) {
         let manifest = root.join("crates").join(folder).join("Cargo.toml");
-        findings.extend(injects(&relative(root, &manifest), &fs::read_to_string(&manifest)?));
+        let (file, text) = (relative(root, &manifest), fs::read_to_string(&manifest)?);
+        findings.extend(injects(&file, &text));
+        findings.extend(profiles::check(&file, &text));
     }
     let mut sources = vec![];
     for file in rust_files(root)? {
