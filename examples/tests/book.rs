@@ -5,8 +5,6 @@
 
 #[path = "../../algorithms/catalogue/tests/program/documents/markdown.rs"]
 mod markdown;
-#[path = "../../crates/prove/tests/support/not_tested.rs"]
-mod not_tested;
 #[path = "../../algorithms/catalogue/tests/program/documents/session.rs"]
 mod session;
 

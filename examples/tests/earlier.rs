@@ -3,7 +3,7 @@
 #![allow(deprecated)]
 
 use heardof_smr::{Resp, Setup, Store};
-use std::io::Write;
+use heardof_test_support::not_tested;
 use std::net::TcpListener;
 use std::time::Duration;
 
@@ -51,9 +51,7 @@ fn program() -> Result<(), heardof_net::NetError> {
 fn a_program_for_heardof_smr_builds_and_runs() {
     let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect::<Vec<_>>();
     if let Some(error) = [addresses(7100), addresses(7200)].concat().iter().find_map(|address| TcpListener::bind(address).err()) {
-        // Nobody to tell is no reason to fail.
-        let _ = writeln!(std::io::stderr(), "NOT TESTED: that the program runs; it needs the ports 7100 to 7102 and 7200 to 7202: {error}");
-        return;
+        return not_tested(format!("the program needs the ports 7100 to 7102 and 7200 to 7202: {error}"));
     }
     std::thread::spawn(program);
     for me in [1, 2] {

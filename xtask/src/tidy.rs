@@ -31,7 +31,7 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 23] = [
+const ARROWS: [(&str, &[&str]); 24] = [
     ("core", &[]),
     ("syntax", &[]),
     ("macros", &["heardof-syntax"]),
@@ -86,6 +86,7 @@ const ARROWS: [(&str, &[&str]); 23] = [
     ("linear", &[]),
     ("store", &["heardof-core", "heardof-net", "heardof-log"]),
     ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
+    ("test-support", &[]),
     ("../algorithms", &["heardof"]),
     ("../algorithms/catalogue", &["heardof", "heardof-algorithms"]),
 ];
@@ -102,7 +103,13 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
     ),
     (
         "Command::new(",
-        &["crates/cli/", "crates/logic/src/solver/", "crates/certify/src/script.rs", "crates/canaries/src/tools.rs"],
+        &[
+            "crates/cli/",
+            "crates/logic/src/solver/",
+            "crates/certify/src/script.rs",
+            "crates/canaries/src/tools.rs",
+            "crates/test-support/",
+        ],
         "only the command line and the solvers' drivers start processes",
     ),
     ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, so use them only for calendar time"),
@@ -110,7 +117,8 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
 ];
 
 /// Crates that are tools of this project, and no packages.
-const NO_PACKAGES: [&str; 5] = ["crates/campaign/", "crates/canaries/", "algorithms/stripped/", "examples/", "xtask/"];
+const NO_PACKAGES: [&str; 6] =
+    ["crates/campaign/", "crates/canaries/", "crates/test-support/", "algorithms/stripped/", "examples/", "xtask/"];
 
 /// What core must not even name.
 const NOT_IN_CORE: [&str; 6] = ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
@@ -238,6 +246,9 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
         if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep"))) {
             report(k + 1, "no ignored tests, no sleeping tests".into());
         }
+        if !names_them && code.contains("NOT TESTED") && !file.starts_with("crates/test-support/") {
+            report(k + 1, "skip a test with `heardof_test_support`, so that it fails in CI".into());
+        }
     }
     findings
 }
@@ -285,6 +296,7 @@ mod tests {
             ("crates/macros/src/a.rs", "quote!(::heardof::Value)", "__private"),
             ("algorithms/src/a.rs", "use std::fmt;", "nothing else"),
             ("crates/core/tests/a.rs", "#[ignore]", "no ignored tests"),
+            ("crates/core/tests/a.rs", "return println!(\"NOT TESTED: no cvc5\");", "fails in CI"),
         ];
         for (file, text, expected) in cases {
             let findings = source(file, text);

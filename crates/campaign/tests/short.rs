@@ -4,7 +4,7 @@ use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Figures, Judge};
 use heardof_campaign::reading::read;
 use heardof_campaign::shrink;
-use std::io::Write;
+use heardof_test_support::not_tested;
 use std::time::Duration;
 
 /// Random texts, and the time for each of their conditions.
@@ -13,14 +13,7 @@ const TIMEOUT: Duration = Duration::from_millis(100);
 
 #[test]
 fn the_tools_agree_on_random_texts() {
-    let judge = match Judge::new(TIMEOUT) {
-        Ok(judge) => judge,
-        Err(error) => {
-            // A closed stderr must not fail the test.
-            let _ = writeln!(std::io::stderr(), "NOT TESTED: the campaign: {error}");
-            return;
-        }
-    };
+    let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
     let (sources, mut figures) = (Sources::default(), Figures::default());
     let mut seeds = 0..CASES;
     let batches = std::iter::from_fn(|| Some(sources.batch(&mut seeds)).filter(|batch| !batch.is_empty()));
@@ -37,7 +30,7 @@ fn the_tools_agree_on_random_texts() {
 /// A formula also doubles the value of an option that is none. No state has such a value, and none contradicts it.
 #[test]
 fn a_calculation_on_nothing_is_no_fault() {
-    let Ok(judge) = Judge::new(TIMEOUT) else { return };
+    let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
     let text = "use heardof::prelude::*;
         #[derive(State)]
         pub struct Case { pub a: Option<u8> }

@@ -2,13 +2,13 @@
 //!
 //! Needs z3; without it nothing is tested, which is said.
 
-use crate::not_tested::not_tested;
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
 use heardof_core::ir::{Algorithm, ExprNode};
 use heardof_infer::candidate::source;
 use heardof_infer::{InferError, Report, Settings, infer};
 use heardof_prove::solver::Choice;
+use heardof_test_support::not_tested;
 use std::time::Duration;
 
 fn report(algorithm: &Algorithm, budget: u64) -> Option<Report> {

@@ -20,9 +20,6 @@ pub mod ground;
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
-#[cfg(test)]
-#[path = "../../prove/tests/support/not_tested.rs"]
-mod not_tested;
 pub mod pieces;
 pub mod sexp;
 pub mod smtlib;

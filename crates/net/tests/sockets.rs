@@ -157,6 +157,8 @@ fn garbage_over_udp_does_nothing() {
         let dropped: u64 = outcomes.iter().map(|o| o.counters.frames_malformed + o.counters.unknown_sender).sum();
         println!("{thrown} datagrams, {before} KiB before, {after} KiB after; malformed or of strangers: {dropped}");
         assert!(after < before + 200 * 1024, "memory stays bounded: {before} KiB before, {after} KiB after");
+    } else {
+        heardof_test_support::not_tested("the bound on memory needs /proc/self/statm");
     }
 }
 

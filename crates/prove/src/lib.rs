@@ -21,9 +21,6 @@ mod injected_bug;
 pub mod injected_bug;
 pub mod lower;
 pub mod minimal;
-#[cfg(test)]
-#[path = "../tests/support/not_tested.rs"]
-mod not_tested;
 pub mod origin;
 mod portfolio;
 pub mod prove;

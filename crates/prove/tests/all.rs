@@ -3,8 +3,6 @@
 mod conditions;
 #[cfg(unix)]
 mod killed;
-#[path = "support/not_tested.rs"]
-mod not_tested;
 mod refutation;
 mod several;
 mod soundness;

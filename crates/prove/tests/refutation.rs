@@ -1,6 +1,5 @@
 //! Refutations are explained: the part of the goal that is broken, the step of the program, the fields that no invariant mentions.
 
-use crate::not_tested::not_tested;
 use heardof_algorithms::newcomer::{OtrForgetsDecision, OtrHalf, OtrNoQuorum};
 use heardof_algorithms::published::{LastVotingPublished, OtrForgetfulStage, OtrWeakMostOften};
 use heardof_algorithms::{Ate, ByzantineBenOr};
@@ -12,6 +11,7 @@ use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::refutation::{Replay, explain, replay};
 use heardof_prove::solver::{Choice, locate};
 use heardof_prove::term::Sort;
+use heardof_test_support::not_tested;
 use std::time::Duration;
 
 /// A condition that is refuted.

@@ -1,12 +1,12 @@
 //! Several problems at once: each ends in its turn, with an answer for each of its conditions.
 
-use crate::not_tested::not_tested;
 use heardof_algorithms::{FloodMin, OneThirdRule};
 use heardof_core::{Described, Machine, Native};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove_each};
 use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
 use std::sync::Mutex;
 use std::time::Duration;
 

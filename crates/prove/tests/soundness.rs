@@ -1,7 +1,6 @@
 //! Nothing false is proved, and nothing true is refuted: small texts of `testdata/soundness`, as a new user might write them, and what is
 //! right of each. They are read as files, so that one more is a line here.
 
-use crate::not_tested::not_tested;
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_core::ir::Algorithm;
 use heardof_prove::certificate;
@@ -9,6 +8,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
 use std::path::Path;
 use std::time::Duration;
 

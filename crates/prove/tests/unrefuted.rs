@@ -3,11 +3,11 @@
 //! The proofs reason about cardinalities; the search here expands every formula for n processes and knows nothing of them. Up to n = 2 in
 //! the ordinary tests; `UNREFUTED=4 cargo test --release -p heardof-prove --test unrefuted -- --nocapture` looks at n = 1..4.
 
-use crate::not_tested::not_tested;
 use heardof_prove::condition::Condition;
 use heardof_prove::finite::{Outcome, Sizes, search};
 use heardof_prove::lower::lower;
 use heardof_prove::solver::{Choice, Options, Solver};
+use heardof_test_support::not_tested;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 

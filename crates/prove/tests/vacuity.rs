@@ -1,6 +1,5 @@
 //! Hypotheses that contradict each other are found, whatever was proved from them; those of the catalogue never do.
 
-use crate::not_tested::not_tested;
 use heardof_algorithms::published::OtrVacuous;
 use heardof_core::describe::describe;
 use heardof_prove::condition::{Condition, ConditionKind, Hypothesis, Problem};
@@ -9,6 +8,7 @@ use heardof_prove::prove::Settings;
 use heardof_prove::smtlib::read;
 use heardof_prove::solver::{Choice, locate};
 use heardof_prove::vacuity::{Consistency, consistency};
+use heardof_test_support::not_tested;
 use std::path::Path;
 use std::time::Duration;
 

@@ -1,7 +1,6 @@
 //! Numbers of a machine word are in its range, and what may leave it is to be shown not to: what only holds without overflow is not
 //! proved, and no counterexample has numbers that the program has not.
 
-use crate::not_tested::not_tested;
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
 use heardof_core::ir::text::parse_functions;
@@ -12,6 +11,7 @@ use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::refutation::{Replay, explain, replay};
 use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
 use std::cell::Cell;
 use std::time::Duration;
 

@@ -83,7 +83,7 @@ fn a_file_stands_where_a_name_does() {
 #[test]
 fn certify_names_what_it_has_checked() {
     if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
-        return crate::not_tested::not_tested(error);
+        return heardof_test_support::not_tested(error);
     }
     let here = folder("certify");
     let write = |name: &str, text: &str| fs::write(here.join(name), text).expect("the folder is writable");

@@ -2,7 +2,7 @@
 //!
 //! Only a few of them; `heardof mutants --all --with both` takes minutes.
 
-use crate::not_tested::not_tested;
+use heardof_test_support::not_tested;
 use std::process::Command;
 
 /// Words of `heardof mutants`, the exit code, and lines among what it prints (without their blanks).

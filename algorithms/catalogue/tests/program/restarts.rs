@@ -1,8 +1,9 @@
 //! Processes of the operating system that crash and come back, and disks that are full, cannot be written, or rot.
 
 use heardof_net::reserve_addresses;
+use heardof_test_support::not_tested;
 use std::fs;
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
@@ -92,8 +93,7 @@ fn with_a_disk(folder: &Path, options: &str, before: &str, line: &str) -> Option
         command
     };
     if !isolated(&mount).output().is_ok_and(|output| output.status.success()) {
-        // Nobody to tell is no reason to fail.
-        let _ = writeln!(std::io::stderr(), "NOT TESTED: no disk can be mounted here, so none can be full or read-only");
+        not_tested("mounting a tmpfs needs `unshare` and user namespaces");
         return None;
     }
     let mut command = isolated(&format!("{mount} && {before} && exec '{PROGRAM}' {line}"));

@@ -9,9 +9,9 @@
 //! BLESS=1 cargo test -p heardof-catalogue table
 //! ```
 
-use crate::not_tested::not_tested;
 use heardof_catalogue::registry;
 use heardof_core::ir::SpecKind;
+use heardof_test_support::not_tested;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -4,7 +4,5 @@ mod describe;
 mod enforced;
 mod explain;
 mod mutants;
-#[path = "../../../../crates/prove/tests/support/not_tested.rs"]
-mod not_tested;
 mod published;
 mod transfer;

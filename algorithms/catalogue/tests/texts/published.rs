@@ -1,12 +1,12 @@
 //! The wrong variants are test data: each must have a text that the tools can read, be known by name, and say in a line what is wrong.
 
-use crate::not_tested::not_tested;
 use heardof::cli::Registry;
 use heardof_check::{Options, check, induction};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Moment;
 use heardof_core::mailbox::Mailbox;
 use heardof_core::{Datum, Phase, Pid, Sort};
+use heardof_test_support::not_tested;
 use std::cell::Cell;
 use std::process::Command;
 

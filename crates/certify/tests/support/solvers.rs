@@ -1,14 +1,13 @@
 //! The solvers that certificates are given to.
 
 use heardof_certify::SolverProgram;
+use heardof_test_support::{Tool, not_tested, require};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
 #[path = "../../../logic/src/solver/fetch.rs"]
 mod fetch;
-#[path = "../../../prove/tests/support/not_tested.rs"]
-mod not_tested;
 
 /// z3 of the PATH, or else one that is fetched into `target/solver`, once for all tests.
 fn z3() -> Result<PathBuf, String> {
@@ -24,24 +23,18 @@ fn z3() -> Result<PathBuf, String> {
     Z3.get_or_init(found).clone()
 }
 
-/// z3 and cvc5, with so many seconds. Where there is no cvc5 z3 is asked twice; without z3 the test is over. Both are said.
+/// z3 and cvc5, with so many seconds. Outside CI, z3 replaces a missing cvc5, and the result is `None` without z3.
 pub fn solvers(seconds: u64) -> Option<[SolverProgram; 2]> {
     let z3 = match z3() {
         Ok(z3) => z3,
         Err(why) => {
-            not_tested::not_tested(format!("there is no z3: {why}"));
+            not_tested(format!("there is no z3: {why}"));
             return None;
         }
     };
     let z3 = || SolverProgram::z3(z3.clone(), seconds);
-    let cvc5 = runs("cvc5").then(|| SolverProgram::cvc5("cvc5", seconds));
-    Some([
-        z3(),
-        cvc5.unwrap_or_else(|| {
-            not_tested::not_tested("there is no cvc5: z3 is asked twice");
-            z3()
-        }),
-    ])
+    let second = require(Tool::Cvc5).map_or_else(z3, |cvc5| SolverProgram::cvc5(cvc5, seconds));
+    Some([z3(), second])
 }
 
 fn runs(program: impl AsRef<Path>) -> bool {

@@ -4,17 +4,8 @@ use super::tell::tests::{that, wrong};
 use super::tests::{page, two};
 use super::*;
 use heardof_algorithms::published::BenOrTwoVotes;
-use std::io::Write;
-use std::process::{Command, Stdio};
-
-/// The names under which Chromium is installed.
-const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
-
-/// Says on the standard error of the process, which the harness does not keep to itself, that nothing was tested.
-fn not_tested() {
-    // A closed stderr is no reason to fail.
-    let _ = writeln!(std::io::stderr(), "NOT TESTED: pages in a browser: there is no Chromium; `apt-get install chromium` installs one");
-}
+use heardof_test_support::{Tool, require};
+use std::process::Command;
 
 /// Only root needs to do without a sandbox, and only root may.
 #[cfg(unix)]
@@ -28,9 +19,7 @@ fn is_root() -> bool {
 
 /// The document as the browser has it once the script has run, of the page at `#place`; `None` without a browser.
 fn shown(page: &Page, place: &str) -> Option<String> {
-    let browser = BROWSERS
-        .iter()
-        .find(|name| Command::new(name).arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok_and(|s| s.success()))?;
+    let browser = require(Tool::Chromium)?;
     // Beside this program: a browser that is kept in a box may not see temporary folders.
     let folder = std::env::current_exe().expect("this test").with_extension(format!("page-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("where this test was written");
@@ -51,7 +40,7 @@ fn shown(page: &Page, place: &str) -> Option<String> {
 fn the_diagram_has_an_arrow_for_each_message_heard_and_a_chosen_round_stands_out() {
     let runs = vec![two(3), that(wrong::<BenOrTwoVotes>(3), "agreement")];
     let heard: usize = runs.iter().map(Run::heard).sum();
-    let Some(document) = shown(&page(runs), "s1.3") else { return not_tested() };
+    let Some(document) = shown(&page(runs), "s1.3") else { return };
     assert_eq!(document.matches("<path class=\"h to").count(), heard, "{document}");
     // What only the script writes: the keys of each story, and the round asked for, in picture and table.
     assert_eq!(document.matches("<p class=\"keys\">").count(), 2, "{document}");

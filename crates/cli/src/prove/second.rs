@@ -80,15 +80,11 @@ fn by_itself(problem: &Problem, condition: &Condition, settings: &Settings) -> R
 }
 
 #[cfg(test)]
-#[path = "../../../prove/tests/support/not_tested.rs"]
-mod not_tested;
-
-#[cfg(test)]
 mod tests {
-    use super::not_tested::not_tested;
     use super::*;
     use heardof_core::describe::describe;
     use heardof_prove::lower::lower;
+    use heardof_test_support::{Tool, not_tested, require};
     use std::time::Duration;
 
     /// A proof is confirmed as one of its condition, and of no other; by ground formulas, by rounds, and by the solver alone.
@@ -97,10 +93,7 @@ mod tests {
         let mut problem = lower(&describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"));
         problem.conditions.retain(|c| c.name.starts_with("inductive/"));
         let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(30), threads: 2 };
-        let available = SolverProgram::cvc5(NAME, 1);
-        if let Err(why) = heardof_certify::Solver::run(&available, "(check-sat)\n") {
-            return not_tested(why);
-        }
+        let Some(_) = require(Tool::Cvc5) else { return };
         let Ok(proofs) = prove::prove(&problem, &settings, &|_| ()) else { return not_tested("there is no z3") };
         let found = opinions(&problem, &proofs, &settings, &|_| ()).expect("it answers");
         assert!(found.len() > 5 && found.iter().all(|opinion| *opinion == Opinion::Confirmed), "{found:?}");

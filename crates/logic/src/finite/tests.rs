@@ -1,8 +1,8 @@
 use super::evaluate::{Obstacle as Trouble, holds};
 use super::*;
-use crate::not_tested::not_tested;
 use crate::smtlib::{Script, read, read_one};
 use crate::solver::{Choice, Options};
+use heardof_test_support::not_tested;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};

@@ -3,10 +3,10 @@
 use super::needed::{contradiction, needed};
 use super::{Engine, Options, Outcome, Why};
 use crate::clause::Clauses;
-use crate::not_tested::not_tested;
 use crate::smtlib;
 use crate::solver::{self, Choice, Solver};
 use crate::term::{Term, Terms};
+use heardof_test_support::not_tested;
 use std::time::Duration;
 
 /// The outcome of the engine on SMT-LIB assertions about processes `Pid`; `None` on a machine without a solver.

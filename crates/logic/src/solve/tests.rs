@@ -1,6 +1,6 @@
 use super::*;
-use crate::not_tested::not_tested;
 use crate::sexp;
+use heardof_test_support::not_tested;
 
 fn settings() -> Settings {
     Settings { limit: Duration::from_secs(2), ..Settings::default() }

@@ -1,7 +1,7 @@
 #[cfg(unix)]
 use super::impostor::{LISTEN, forget, impostor};
 use super::*;
-use crate::not_tested::not_tested;
+use heardof_test_support::not_tested;
 use std::sync::mpsc::{Sender, channel};
 
 /// Runs `test` with each solver of this machine; says so where one is missing.

@@ -3,10 +3,10 @@
 use super::*;
 use crate::condition::{Condition, ConditionKind, Problem};
 use crate::minimal::minimise;
-use crate::not_tested::not_tested;
 use crate::prove::prove;
 use crate::smtlib;
 use crate::solver::Choice;
+use heardof_test_support::not_tested;
 
 /// The explanation of the last assertion's negation from the others; none on a machine without a solver.
 fn explained(assertions: &str) -> Option<Explanation> {

@@ -10,6 +10,7 @@ use heardof_node::App;
 use heardof_node::storage::Owner;
 use heardof_store::Store;
 use heardof_store::resp::put_request;
+use heardof_test_support::not_tested;
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ impl Small {
         if mount.status().is_ok_and(|status| status.success()) {
             return Some(small);
         }
-        println!("NOT TESTED: a small disk needs root");
+        not_tested("mounting a tmpfs needs root");
         None
     }
 

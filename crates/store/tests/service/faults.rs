@@ -1,10 +1,11 @@
 //! Paused replicas, network partitions and full disks: acknowledged results stay valid, and clients are soon answered again.
 //!
 //! `FAULTS=20 cargo test --release -p heardof-store --test service faults -- --nocapture` injects each twenty times and prints the length
-//! of the outages. The test creates its networks and disks (namespaces, tmpfs). That needs root; without it, the test prints `NOT TESTED`.
+//! of the outages. The test creates its networks and disks (namespaces, tmpfs). That needs root; without it, the test is skipped.
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, now, silence, under_load};
 use heardof_linear::broken;
+use heardof_test_support::{Tool, not_tested, require};
 use std::net::{IpAddr, SocketAddr};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -157,9 +158,10 @@ fn a_leader_may_pause() {
 #[test]
 fn networks_may_part_replicas() {
     let mut cluster = Cluster::new(3);
-    let Some(nets) = Nets::new(3) else { return println!("NOT TESTED: networks of its own need root, and the program ip") };
+    let Some(_) = require(Tool::Ip) else { return };
+    let Some(nets) = Nets::new(3) else { return not_tested("creating network namespaces needs root") };
     let at = |port| nets.addresses.iter().map(|address| SocketAddr::new(*address, port)).collect();
-    (cluster.peers, cluster.client_addresses) = (at(7100), at(6380));
+    (cluster.peers, cluster.client_addresses) = (at(cluster.peers[0].port()), at(cluster.client_addresses[0].port()));
     cluster.by = nets.names.iter().map(|name| ["ip", "netns", "exec", name].map(String::from).into()).collect();
     let cluster = cluster.started();
     let faults = [Fault::Isolated, Fault::Mute, Fault::Deaf, Fault::ApartFromOne];
@@ -181,7 +183,7 @@ fn a_disk_may_be_full() {
     let small = Small(folder.join("1"));
     std::fs::create_dir_all(&small.0).expect("there is room");
     if !does(&format!("mount -t tmpfs -o size=70m none {}", small.0.display())) {
-        return println!("NOT TESTED: a small disk needs root");
+        return not_tested("mounting a tmpfs needs root");
     }
     let cluster = Cluster::with(3, Some(folder));
     let start = now();

@@ -2,14 +2,12 @@
 
 use crate::cluster::{Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load};
 use heardof_linear::broken;
-use std::io::Write;
+use heardof_test_support::not_tested;
 
 #[test]
 fn replicas_of_an_earlier_release_are_replaced_one_by_one() {
     let Some(earlier) = std::env::var("HEARDOF_EARLIER").ok().filter(|path| !path.is_empty()) else {
-        // A closed stderr must not fail the test.
-        let _ = writeln!(std::io::stderr(), "NOT TESTED: the upgrade; it needs HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)");
-        return;
+        return not_tested("it needs HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)");
     };
     let mut cluster = Cluster::new(3);
     cluster.storage = Some(folder("upgrade"));

@@ -1,9 +1,9 @@
 //! The commands of a document, run one after the other and compared with what is shown.
 
 use super::markdown::Block;
-use crate::not_tested::not_tested;
 use heardof_net::reserve_addresses;
 use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
