@@ -2,6 +2,7 @@
 //! needs, `instructions` keeps the engine as fast as it is, `production` builds what runs for long.
 
 mod earlier;
+mod history;
 mod instructions;
 mod production;
 mod solver;
@@ -21,7 +22,7 @@ Commands:
   solver  Makes sure that there is an SMT solver: z3 on the PATH, else one that pip fetches into target/solver
   instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the limit, 3 without valgrind
   production  Builds heardof-store into target/production with profile-guided optimization (10 minutes)
-  earlier Builds heardof-store of the earliest release, for the test of an upgrade, and prints its path
+  earlier Builds the programs of earlier releases for the rolling-upgrade tests, and prints their directory
   help    Prints this
 
 Example: cargo run -p xtask -- tidy";
@@ -83,8 +84,8 @@ fn main() -> ExitCode {
             }
         },
         Some("earlier") => match earlier::run(&root) {
-            Ok(program) => {
-                println!("{}", program.display());
+            Ok(directory) => {
+                println!("{}", directory.display());
                 ExitCode::SUCCESS
             }
             Err(error) => {

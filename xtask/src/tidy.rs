@@ -31,7 +31,7 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 24] = [
+const ARROWS: [(&str, &[&str]); 25] = [
     ("core", &[]),
     ("syntax", &[]),
     ("macros", &["heardof-syntax"]),
@@ -87,6 +87,7 @@ const ARROWS: [(&str, &[&str]); 24] = [
     ("store", &["heardof-core", "heardof-net", "heardof-log"]),
     ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
     ("test-support", &[]),
+    ("upgrade", &["heardof-log"]),
     ("../algorithms", &["heardof"]),
     ("../algorithms/catalogue", &["heardof", "heardof-algorithms"]),
 ];
@@ -117,8 +118,8 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
 ];
 
 /// Crates that are tools of this project, and no packages.
-const NO_PACKAGES: [&str; 6] =
-    ["crates/campaign/", "crates/canaries/", "crates/test-support/", "algorithms/stripped/", "examples/", "xtask/"];
+const NO_PACKAGES: [&str; 7] =
+    ["crates/campaign/", "crates/canaries/", "crates/test-support/", "crates/upgrade/", "algorithms/stripped/", "examples/", "xtask/"];
 
 /// What core must not even name.
 const NOT_IN_CORE: [&str; 6] = ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];

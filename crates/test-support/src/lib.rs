@@ -9,6 +9,7 @@
 
 use std::fmt::Display;
 use std::io::Write;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// An external program that some tests need. `.ci/run` installs each of them.
@@ -43,6 +44,24 @@ pub fn require(tool: Tool) -> Option<&'static str> {
         not_tested(format!("{} is not on the PATH; `apt-get install {package}` installs it", names[0]));
     }
     found
+}
+
+/// Returns a program of an earlier release, such as `heardof-store-3ca6a6a`, from the directory that `HEARDOF_EARLIER` names. If the variable
+/// is not set, calls [`not_tested`] and returns `None`.
+///
+/// # Panics
+/// If the directory does not contain the program. In CI, also if the variable is not set.
+#[must_use]
+#[track_caller]
+pub fn earlier_program(name: &str) -> Option<PathBuf> {
+    const HINT: &str = "HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)";
+    let Some(directory) = std::env::var_os("HEARDOF_EARLIER").filter(|directory| !directory.is_empty()) else {
+        not_tested(format!("{name} is not built; set {HINT}"));
+        return None;
+    };
+    let program = Path::new(&directory).join(name);
+    assert!(program.is_file(), "{} does not exist; set {HINT}", program.display());
+    Some(program)
 }
 
 /// Reports that the calling test skips all or some of its checks. Use it for a requirement that is not a [`Tool`], such as root privileges.

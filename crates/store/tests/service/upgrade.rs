@@ -1,18 +1,30 @@
-//! A rolling upgrade under load. `HEARDOF_EARLIER` names the program of an earlier release, which `cargo run -p xtask -- earlier` builds.
+//! Rolling upgrades under load, from the releases that `cargo run -p xtask -- earlier` builds.
 
 use crate::cluster::{Cluster, answer, eventually, folder, members, metric, now, spawned, takes_part, under_load};
 use heardof_linear::broken;
-use heardof_test_support::not_tested;
+use heardof_test_support::earlier_program;
 
 #[test]
-fn replicas_of_an_earlier_release_are_replaced_one_by_one() {
-    let Some(earlier) = std::env::var("HEARDOF_EARLIER").ok().filter(|path| !path.is_empty()) else {
-        return not_tested("it needs HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)");
-    };
+fn replicas_of_4b19c3d_are_replaced_one_by_one() {
+    upgrade_from("4b19c3d", false);
+}
+
+#[test]
+fn replicas_of_3ca6a6a_are_replaced_one_by_one() {
+    upgrade_from("3ca6a6a", true);
+}
+
+/// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members` lists a replica as `earlier-release`.
+fn upgrade_from(commit: &str, reports_role: bool) {
+    let Some(earlier) = earlier_program(&format!("heardof-store-{commit}")) else { return };
+    let earlier = earlier.to_str().expect("the path is UTF-8");
     let mut cluster = Cluster::new(3);
-    cluster.storage = Some(folder("upgrade"));
-    cluster.replicas = (0..3).map(|id| spawned(&mut cluster.command(id, &earlier))).collect();
-    cluster.options = ["--compare", "1"].map(String::from).into();
+    cluster.storage = Some(folder(&format!("upgrade-{commit}")));
+    let compare_often = ["--compare", "1"].map(String::from);
+    // The release without roles has no comparison of states either.
+    cluster.options = if reports_role { compare_often.to_vec() } else { vec![] };
+    cluster.replicas = (0..3).map(|id| spawned(&mut cluster.command(id, earlier))).collect();
+    cluster.options = compare_often.into();
     let client_addresses = cluster.client_addresses.clone();
     assert!(client_addresses.iter().all(|address| takes_part(*address)));
     assert_eq!(answer(client_addresses[0], "SADD before a b c"), ":3");
@@ -23,7 +35,12 @@ fn replicas_of_an_earlier_release_are_replaced_one_by_one() {
             cluster.replicas[id] = cluster.replica(id);
             assert!(takes_part(client_addresses[id]), "replica {id} votes again");
             assert!(client_addresses.iter().all(|address| answer(*address, "SCARD before") == ":3"), "both releases answer");
-            eventually("the rest is listed", || members(client_addresses[id]).matches("earlier-release").count() == 2 - id);
+            let without_role = if reports_role { 0 } else { 2 - id };
+            eventually("every replica is listed with its role", || {
+                let listed = members(client_addresses[id]);
+                let count = |role: &str| listed.matches(role).count();
+                count("earlier-release") == without_role && count("leader") + count("follower") == 3 - without_role
+            });
         }
         eventually("the states are equal", || client_addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0)));
     });

@@ -1,0 +1,187 @@
+//! A rolling upgrade of a typed log under load. `src/main.rs` is the replica, and describes the lines that it reads and prints.
+//!
+//! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade`
+
+use heardof_net::reserve_addresses;
+use heardof_test_support::earlier_program;
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Write};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
+
+const REPLICAS: usize = 3;
+/// How many commands each replica must acknowledge after each replacement. They take longer than two comparisons of the states.
+const COMMANDS_PER_STEP: usize = 200;
+/// Each step takes at least half a second.
+const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
+/// How long a replica may be silent, also on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+#[test]
+fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
+    let Some(earlier) = earlier_program("typed-replica-3ca6a6a") else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
+    let mut cluster = Cluster::new();
+    cluster.start_all(&earlier);
+    (0..REPLICAS).for_each(|id| cluster.load(id));
+    cluster.wait_for_progress();
+
+    // A restarted replica writes a snapshot. So the current release finds one in this data directory, and only journals in the others.
+    cluster.replace(1, &earlier);
+    cluster.wait_for_snapshot(1);
+    for id in 0..REPLICAS {
+        cluster.replace(id, current);
+    }
+
+    // All replicas crash under load, and restart from their data directories.
+    cluster.replicas.iter_mut().for_each(|replica| replica.process.kill().expect("the replica runs"));
+    for id in 0..REPLICAS {
+        cluster.wait_for_exit(id);
+    }
+    cluster.start_all(current);
+
+    let states: Vec<Vec<String>> = (0..REPLICAS).map(|id| cluster.state(id)).collect();
+    for (id, state) in states.iter().enumerate() {
+        let mut applied = BTreeSet::new();
+        for command in state {
+            assert!(applied.insert(command), "replica {id} applied {command} twice");
+            assert!(cluster.proposed.contains(command), "replica {id} applied {command}, which nobody proposed");
+        }
+        let lost = cluster.acknowledged.iter().find(|command| !applied.contains(command));
+        assert_eq!(lost, None, "replica {id} lost an acknowledged command");
+    }
+    // A command that was in flight during the crash may be decided between two reads.
+    let common = states.iter().map(Vec::len).min().expect("there are replicas");
+    assert!(states.iter().all(|state| state[..common] == states[0][..common]), "the replicas applied the commands in different orders");
+}
+
+struct Replica {
+    process: Child,
+    /// The lines of its standard output.
+    lines: Receiver<String>,
+}
+
+impl Drop for Replica {
+    fn drop(&mut self) {
+        // It may have exited already.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+struct Cluster {
+    directory: PathBuf,
+    /// The addresses for peers, followed by those for clients.
+    addresses: Vec<SocketAddr>,
+    replicas: Vec<Replica>,
+    clients: u32,
+    proposed: BTreeSet<String>,
+    acknowledged: BTreeSet<String>,
+}
+
+impl Cluster {
+    fn new() -> Cluster {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("typed-upgrade");
+        // It exists only if the test ran before.
+        let _ = std::fs::remove_dir_all(&directory);
+        let addresses = reserve_addresses(2 * REPLICAS).expect("there are free ports").leak();
+        Cluster { directory, addresses, replicas: vec![], clients: 0, proposed: BTreeSet::new(), acknowledged: BTreeSet::new() }
+    }
+
+    fn spawn(&self, id: usize, program: &Path) -> Replica {
+        let list = |addresses: &[SocketAddr]| addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+        let (peers, clients) = self.addresses.split_at(REPLICAS);
+        let mut command = Command::new(program);
+        command.args([id.to_string(), list(peers), list(clients)]).arg(self.directory.join(id.to_string()));
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the replica starts");
+        let output = BufReader::new(process.stdout.take().expect("stdout is piped"));
+        let (sender, lines) = channel();
+        std::thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
+        Replica { process, lines }
+    }
+
+    fn start_all(&mut self, program: &Path) {
+        self.replicas = (0..REPLICAS).map(|id| self.spawn(id, program)).collect();
+        (0..REPLICAS).for_each(|id| self.wait_for(id, "ready"));
+    }
+
+    /// Closes a replica while commands are in flight, and starts `program` on its data directory.
+    fn replace(&mut self, id: usize, program: &Path) {
+        self.send(id, "close");
+        assert!(self.wait_for_exit(id), "replica {id} closes without an error");
+        self.replicas[id] = self.spawn(id, program);
+        self.wait_for(id, "ready");
+        self.load(id);
+        self.wait_for_progress();
+    }
+
+    fn load(&mut self, id: usize) {
+        self.clients += 1;
+        self.send(id, &format!("load {}", self.clients));
+    }
+
+    /// Waits until every replica has acknowledged further commands.
+    fn wait_for_progress(&mut self) {
+        // Acknowledgements from before this call do not count.
+        for id in 0..REPLICAS {
+            let backlog: Vec<String> = self.replicas[id].lines.try_iter().collect();
+            backlog.iter().for_each(|line| self.record(id, line));
+        }
+        for id in 0..REPLICAS {
+            (0..COMMANDS_PER_STEP).for_each(|_| self.wait_for(id, "acknowledged"));
+        }
+    }
+
+    /// Waits until a replica of the earlier release has replaced its first journal by a snapshot.
+    fn wait_for_snapshot(&mut self, id: usize) {
+        let first_journal = self.directory.join(id.to_string()).join("journal.0");
+        let is_replaced = (0..MAX_STEPS_BEFORE_SNAPSHOT).any(|_| {
+            self.wait_for_progress();
+            !first_journal.exists()
+        });
+        assert!(is_replaced, "replica {id} writes a snapshot after its restart");
+    }
+
+    /// The commands in the state of a replica, in order.
+    fn state(&mut self, id: usize) -> Vec<String> {
+        self.send(id, "state");
+        let lines = std::iter::repeat_with(|| self.next_line(id).unwrap_or_else(|| panic!("replica {id} exited while it was read")));
+        lines.take_while(|line| line != "end").filter_map(|line| line.strip_prefix("applied ").map(String::from)).collect()
+    }
+
+    fn send(&mut self, id: usize, request: &str) {
+        let input = self.replicas[id].process.stdin.as_mut().expect("stdin is piped");
+        writeln!(input, "{request}").unwrap_or_else(|error| panic!("replica {id} does not read `{request}`: {error}"));
+    }
+
+    fn wait_for(&mut self, id: usize, prefix: &str) {
+        while !self.next_line(id).unwrap_or_else(|| panic!("replica {id} exited before it printed `{prefix}`")).starts_with(prefix) {}
+    }
+
+    /// Records the remaining output of a replica, and returns whether it exited successfully.
+    fn wait_for_exit(&mut self, id: usize) -> bool {
+        while self.next_line(id).is_some() {}
+        self.replicas[id].process.wait().expect("the replica was started").success()
+    }
+
+    /// Records and returns the next line of a replica, or `None` once it has exited.
+    fn next_line(&mut self, id: usize) -> Option<String> {
+        match self.replicas[id].lines.recv_timeout(TIMEOUT) {
+            Ok(line) => Some(line).inspect(|line| self.record(id, line)),
+            Err(RecvTimeoutError::Disconnected) => None,
+            Err(RecvTimeoutError::Timeout) => panic!("replica {id} printed nothing for {TIMEOUT:?}"),
+        }
+    }
+
+    fn record(&mut self, id: usize, line: &str) {
+        match line.split_once(' ') {
+            Some(("proposed", command)) => _ = self.proposed.insert(command.into()),
+            Some(("acknowledged", command)) => _ = self.acknowledged.insert(command.into()),
+            Some(("error", error)) => panic!("a proposal at replica {id} failed: {error}"),
+            _ => {}
+        }
+    }
+}
