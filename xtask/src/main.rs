@@ -1,10 +1,12 @@
 //! House-keeping: `tidy` tests the invariants that ARCHITECTURE.md states and Cargo cannot enforce, `solver` sets up what the prover
-//! needs, `instructions` keeps the engine as fast as it is, `production` builds what runs for long.
+//! needs, `instructions` keeps the engine as fast as it is, `production` builds what runs for long. `earlier` and `semver` compare
+//! this tree with earlier releases.
 
 mod earlier;
 mod history;
 mod instructions;
 mod production;
+mod semver;
 mod solver;
 mod tidy;
 
@@ -23,6 +25,7 @@ Commands:
   instructions  Counts the instructions of a decided instance (needs valgrind); exit 1 above the limit, 3 without valgrind
   production  Builds heardof-store into target/production with profile-guided optimization (10 minutes)
   earlier Builds the programs of earlier releases for the rolling-upgrade tests, and prints their directory
+  semver  Checks that no published library breaks the API of the baseline release; exit 1 if one does
   help    Prints this
 
 Example: cargo run -p xtask -- tidy";
@@ -93,12 +96,28 @@ fn main() -> ExitCode {
                 ExitCode::from(2)
             }
         },
+        Some("semver") => match semver::run(&root) {
+            Ok(failed) if failed.is_empty() => {
+                println!("semver: no library breaks the API of {}", history::BASELINE_RELEASE);
+                ExitCode::SUCCESS
+            }
+            Ok(failed) => {
+                println!("semver: not compatible with {}: {}", history::BASELINE_RELEASE, failed.join(", "));
+                ExitCode::from(1)
+            }
+            Err(error) => {
+                eprintln!("semver: {error}");
+                ExitCode::from(2)
+            }
+        },
         Some("help" | "--help" | "-h") | None => {
             println!("{HELP}");
             ExitCode::SUCCESS
         }
         Some(other) => {
-            eprintln!("unknown command `{other}`; expected `tidy`, `solver`, `instructions`, `production` or `earlier`\n\n{HELP}");
+            eprintln!(
+                "unknown command `{other}`; expected `tidy`, `solver`, `instructions`, `production`, `earlier` or `semver`\n\n{HELP}"
+            );
             ExitCode::from(2)
         }
     }
