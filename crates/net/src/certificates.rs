@@ -99,3 +99,19 @@ fn create(path: &Path, mode: u32) -> io::Result<File> {
 fn create(path: &Path, _: u32) -> io::Result<File> {
     OpenOptions::new().write(true).create_new(true).open(path)
 }
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn only_the_owner_can_access_private_keys() {
+        let folder = crate::disk::tests::folder("keys");
+        issue_certificates(&folder, &[vec!["one".into()]]).expect("the folder is new");
+        for key in [folder.join(AUTHORITY_KEY), files_of(&folder, "one").1] {
+            assert_eq!(fs::metadata(&key).expect("it exists").permissions().mode() & 0o777, 0o600, "{}", key.display());
+        }
+        fs::remove_dir_all(&folder).expect("removed");
+    }
+}

@@ -7,6 +7,7 @@
 //! The file grows with every round. It is compacted at the start, and when it has grown to several times its compacted length: a new file
 //! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use.
 
+use crate::lock::owner_only;
 use crate::{FileLock, NetError};
 use heardof_core::Pid;
 use heardof_node::InstanceId;
@@ -96,7 +97,7 @@ impl Disk {
     pub(crate) fn open(folder: &Path, owner: &Owner) -> Result<Opened, NetError> {
         let process = owner.process;
         let [path, lock] = ["log", "lock"].map(|extension| folder.join(format!("{process}.{extension}")));
-        std::fs::create_dir_all(folder).map_err(failed(process, folder))?;
+        create_directory(folder, sync_directory).map_err(failed(process, folder))?;
         let Some(held) = FileLock::acquire(&lock).map_err(failed(process, &lock))? else { return Err(NetError::Locked { path, process }) };
         let fail = failed(process, &path);
         let bytes = match std::fs::read(&path) {
@@ -121,6 +122,24 @@ impl Disk {
     }
 }
 
+/// Creates a directory and its missing ancestors, and calls `sync` with the parent of each. Without that sync, a power failure can remove
+/// the new directory together with the synced files in it.
+fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
+    let is_missing = |directory: &&Path| !directory.as_os_str().is_empty() && !directory.exists();
+    let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
+    std::fs::create_dir_all(path)?;
+    missing.into_iter().map(parent_directory).try_for_each(sync)
+}
+
+/// The directory that contains `path`. For a bare name, `Path::parent` returns an empty path, which cannot be opened.
+fn parent_directory(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+fn sync_directory(path: &Path) -> io::Result<()> {
+    File::open(path)?.sync_all()
+}
+
 /// The length at which to compact a log whose compacted length is `length`.
 fn long(length: u64) -> u64 {
     SMALL.max(GROWTH * length)
@@ -142,7 +161,7 @@ fn written_anew(path: &Path, owner: &Owner, entries: &BTreeMap<InstanceId, Entry
         }
     };
     std::fs::rename(&beside, path)?;
-    File::open(path.parent().expect("a log is in a folder"))?.sync_all()?;
+    sync_directory(parent_directory(path))?;
     Ok(Some((file, log, bytes.len() as u64)))
 }
 
@@ -152,7 +171,7 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<File> {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let mut file = OpenOptions::new().append(true).create_new(true).open(path)?;
+    let mut file = owner_only().append(true).create_new(true).open(path)?;
     file.write_all(bytes)?;
     file.sync_all()?;
     Ok(file)

@@ -1,6 +1,6 @@
 //! The lock that keeps a second process out of stored data.
 
-use std::fs::{File, TryLockError};
+use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::Path;
 
@@ -9,12 +9,12 @@ use std::path::Path;
 pub struct FileLock(File);
 
 impl FileLock {
-    /// Creates the file and locks it. Returns `None` if it is locked already.
+    /// Creates the file, with mode 0600 on Unix, and locks it. Returns `None` if it is locked already.
     ///
     /// # Errors
     /// If the file cannot be created, or its file system has no locks.
     pub fn acquire(path: &Path) -> io::Result<Option<FileLock>> {
-        let file = File::create(path)?;
+        let file = owner_only().write(true).create(true).truncate(true).open(path)?;
         match file.try_lock() {
             Ok(()) => Ok(Some(FileLock(file))),
             Err(TryLockError::WouldBlock) => Ok(None),
@@ -28,6 +28,15 @@ impl Drop for FileLock {
         // Closing is not enough: a child process that another thread is starting has a copy of the descriptor until its `exec`.
         let _ = self.0.unlock();
     }
+}
+
+/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could also hold its lock.
+pub(crate) fn owner_only() -> OpenOptions {
+    #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
 }
 
 #[cfg(test)]

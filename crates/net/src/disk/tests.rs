@@ -199,3 +199,38 @@ fn a_folder_that_is_none_is_named() {
     assert!(error.starts_with(&start), "{error}");
     std::fs::remove_file(&folder).expect("removed");
 }
+
+#[cfg(unix)]
+#[test]
+fn only_the_owner_can_access_the_files() {
+    use std::os::unix::fs::PermissionsExt;
+    let folder = folder("mode");
+    let mode = |name: &str| std::fs::metadata(folder.join(name)).expect("it exists").permissions().mode() & 0o777;
+    drop(open(&folder));
+    assert_eq!([mode("p3.log"), mode("p3.lock")], [0o600; 2]);
+    // Earlier versions created the log with the default mode.
+    std::fs::set_permissions(folder.join("p3.log"), PermissionsExt::from_mode(0o644)).expect("the test owns it");
+    drop(open(&folder));
+    assert_eq!(mode("p3.log"), 0o600);
+    std::fs::remove_dir_all(&folder).expect("removed");
+}
+
+#[test]
+fn the_parent_of_each_new_directory_is_synced() {
+    let base = folder("parents");
+    let synced_for = |path: &Path| {
+        let mut synced = vec![];
+        let record = |parent: &Path| {
+            assert!(path.is_dir(), "the directory is created before the sync");
+            synced.push(parent.to_path_buf());
+            Ok(())
+        };
+        create_directory(path, record).expect("it can be created");
+        synced
+    };
+    assert_eq!(synced_for(&base), [std::env::temp_dir()]);
+    assert_eq!(synced_for(&base.join("a/b")), [base.join("a"), base.clone()]);
+    assert!(synced_for(&base.join("a/b")).is_empty());
+    assert_eq!(parent_directory(Path::new("relative")), Path::new("."));
+    std::fs::remove_dir_all(&base).expect("removed");
+}
