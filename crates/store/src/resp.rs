@@ -24,8 +24,15 @@ use heardof_log::server::{Protocol, ReplicaHandle, Wait, Wake, is_equal};
 pub const MOST_AT_ONCE: usize = 1024;
 
 /// The protocol, and the password that clients have to say; empty: none.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Resp(pub String);
+
+/// Shows only whether a password is set.
+impl std::fmt::Debug for Resp {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Resp").field(&if self.0.is_empty() { "" } else { "<redacted>" }).finish()
+    }
+}
 
 /// The most of a request that has not come completely that is left where it is: more is gathered by the connection.
 const LONGEST: usize = 2 * MAX_COMMAND;

@@ -3,12 +3,19 @@
 use super::{MAX_LINE, MAX_REQUEST, line, size, words};
 
 /// What has come of it.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(super) struct Gathered {
     bytes: Vec<u8>,
     /// Where the next word begins, and how many have not come.
     at: usize,
     missing: usize,
+}
+
+/// Omits the bytes: the request may be an `AUTH` or a `HELLO` with the password.
+impl std::fmt::Debug for Gathered {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Gathered").field("at", &self.at).field("missing", &self.missing).finish_non_exhaustive()
+    }
 }
 
 impl Gathered {

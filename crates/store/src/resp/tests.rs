@@ -246,3 +246,15 @@ fn the_log_goes_by_commands_that_all_replicas_know() {
     assert_eq!(heard(1, &format!("MULTI\r\n{set}EXEC\r\n")).0[2], "T*3 $3 SET $1 k $1 v ");
     assert!(heard(1, &format!("GET {}\r\n", "k".repeat(MAX_COMMAND))).0[0].starts_with("!-ERR a request may have"));
 }
+
+#[test]
+fn debug_output_hides_the_password() {
+    let (mut protocol, mut speaker) = (Resp("sesame".into()), Speaker::default());
+    // The connection buffers this request, because it is long and incomplete.
+    let words = "*7 $5 HELLO $1 3 $4 AUTH $7 default $6 sesame $7 SETNAME $9000000 ".replace(' ', "\r\n");
+    protocol.hear(&mut speaker, (words + &"n".repeat(LONGEST)).as_bytes(), &mut Heard::default());
+    assert!(speaker.gathered.is_some());
+    let (output, as_numbers) = (format!("{protocol:?} {speaker:?}"), format!("{:?}", b"sesame"));
+    assert!(!output.contains("sesame"), "the password appears as text");
+    assert!(!output.contains(as_numbers.trim_matches(['[', ']'])), "the password appears as bytes");
+}
