@@ -33,7 +33,7 @@ use heardof_log::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMac
 use locks::Locks;
 use numbers::{integer, is};
 use parts::Parts;
-use reply::Reply;
+use reply::{Executed, MAX_REPLY_BYTES, Reply};
 use sorted::Sorted;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -164,6 +164,10 @@ impl Store {
             out.line("-ERR unknown command");
             return Ok(());
         }
+        // The reply of this transaction will be discarded, so a read has no effect.
+        if out.is_too_long() && command.kind == CommandKind::Reads {
+            return Ok(());
+        }
         match command.group {
             Group::Strings => self.of_strings(name, arguments, out),
             Group::Bits => self.of_bits(name, arguments, out),
@@ -245,17 +249,17 @@ impl Store {
     /// One request of a command, and how long it is.
     fn answer(&mut self, request: &[u8], out: &mut Reply<'_>) -> usize {
         let Parsed::Request(words, length) = parse(request) else {
-            out.out.extend_from_slice(SYNTAX.as_bytes());
+            out.raw(SYNTAX.as_bytes());
             return request.len();
         };
-        let at = out.out.len();
+        let before = out.position();
         if let Err(why) = self.request(&words, out) {
-            out.out.truncate(at);
+            out.rewind(before);
             if why.contains("'@'") {
                 let name = String::from_utf8_lossy(words[0]).to_lowercase();
-                out.out.extend_from_slice(why.replace('@', &name).as_bytes());
+                out.raw(why.replace('@', &name).as_bytes());
             } else {
-                out.out.extend_from_slice(why.as_bytes());
+                out.raw(why.as_bytes());
             }
         }
         length
@@ -272,19 +276,30 @@ impl Store {
             }
             requests = &keys[length..];
         }
-        let (mut count, mut answers, mut seed) = (0, vec![], out.seed);
+        (out.together, out.again) = (true, false);
+        let mut count = 0;
         while !requests.is_empty() {
-            let mut one = Reply { out: &mut answers, three: out.three, new: out.new, together: true, again: false, seed };
-            let length = self.answer(requests, &mut one);
-            (requests, count, seed) = (&requests[length..], count + 1, one.seed);
+            let length = self.answer(requests, out);
+            (requests, count) = (&requests[length..], count + 1);
         }
-        out.list(count);
-        out.out.extend_from_slice(&answers);
+        out.wrap_in_list(count);
     }
 
-    /// A whole command: what stands before it, and requests.
-    fn execute(&mut self, mut command: &[u8], answer: &mut Vec<u8>) {
-        let mut out = Reply { new: false, ..Reply::new(answer) };
+    /// Executes a whole command. A reply of more than `limit` bytes is replaced by an error; the effect on the state is the same.
+    fn execute(&mut self, command: &[u8], answer: &mut Vec<u8>, limit: usize) {
+        let mut out = Reply::with_limit(answer, limit);
+        out.new = false;
+        self.dispatch(command, &mut out);
+        let is_transaction = out.together;
+        out.finish(|| match is_transaction {
+            true => Executed::Transaction,
+            false if self.is_read(command) => Executed::Read,
+            false => Executed::Write,
+        });
+    }
+
+    /// Reads the marks at the start of a command, and executes the requests that follow them.
+    fn dispatch(&mut self, mut command: &[u8], out: &mut Reply<'_>) {
         loop {
             match command.split_first() {
                 Some((&NEW, rest)) => (out.new, self.version, command) = (true, MARKED, rest),
@@ -294,18 +309,17 @@ impl Store {
                     let Some((seed, rest)) = rest.split_first_chunk() else { return out.line("-ERR syntax error") };
                     (out.seed, command) = (u64::from_le_bytes(*seed), rest);
                 }
-                Some((&SAYS, says)) => return out.out.extend_from_slice(says),
+                Some((&SAYS, says)) => return out.raw(says),
                 Some((mark @ (&WATCH | &WATCH_KEYS), keys)) => {
                     let words = if let Parsed::Request(words, _) = parse(keys) { words } else { vec![] };
                     let digest = if *mark == WATCH { self.digest_keys(&words) } else { self.watched.watch(self.now, &words) };
-                    out.out.push(*mark);
-                    return out.out.extend_from_slice(&digest.to_le_bytes());
+                    out.raw(&[*mark]);
+                    return out.raw(&digest.to_le_bytes());
                 }
-                Some((&TOGETHER, requests)) => return self.together(requests, &mut out),
+                Some((&TOGETHER, requests)) => return self.together(requests, out),
                 _ => {
-                    let at = out.out.len();
-                    self.answer(command, &mut out);
-                    if out.out[at..] == [WAIT] {
+                    self.answer(command, out);
+                    if out.written() == [WAIT] {
                         // What appears from now on is not to be missed.
                         self.appeared.0.get_or_insert_default();
                     }
@@ -342,10 +356,10 @@ impl StateMachine for Store {
         if self.version.0 == 0 && matches!(command.first(), Some(&(b'*' | TOGETHER | THREE))) && !self.is_read(command) {
             self.version = Version(1);
         }
-        let Some((&PART, part)) = command.split_first() else { return self.execute(command, answer) };
+        let Some((&PART, part)) = command.split_first() else { return self.execute(command, answer, MAX_REPLY_BYTES) };
         match self.parts.put(self.now, part) {
             Ok(None) => answer.push(PART),
-            Ok(Some(whole)) => self.execute(&whole, answer),
+            Ok(Some(whole)) => self.execute(&whole, answer, MAX_REPLY_BYTES),
             Err(why) => answer.extend_from_slice(why.as_bytes()),
         }
     }

@@ -18,6 +18,10 @@ const WRONG: &str = "-ERR DUMP payload version or checksum are wrong\r\n";
 impl Store {
     pub(super) fn dump(&self, key: &[u8], out: &mut Reply<'_>) {
         let Some(held) = self.keys.get(key) else { return out.nothing() };
+        // A dump is a copy of the value, so check the limit before making it.
+        if !out.admit(held.data_length()) {
+            return;
+        }
         let mut dump = vec![];
         held.write(&mut dump, b"k");
         dump.push(VERSION);

@@ -119,7 +119,12 @@ pub(super) fn random_elements<'a, V: Clone>(
     if most > MOST {
         return Err("-ERR value is out of range: at most 1048576 elements, if each may come several times\r\n");
     }
-    Ok((0..most).filter_map(|_| held.pick(out.random())).collect())
+    if out.is_too_long() {
+        // The reply will be discarded, but a later `SPOP` in the same transaction depends on the state of the generator.
+        out.skip_random(most as u64);
+        return Ok(vec![]);
+    }
+    Ok(held.pick_many(most, || out.random()))
 }
 
 /// How many elements are drawn that may be the same.

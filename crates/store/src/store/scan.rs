@@ -4,6 +4,7 @@ use super::numbers::{integer, is};
 use super::pattern::is_like;
 use super::reply::Reply;
 use super::{Answer, Held, SYNTAX, Store, WRONG_TYPE};
+use std::borrow::Cow;
 
 /// How many elements a scan looks at, if it does not say.
 const SOME: usize = 10;
@@ -57,7 +58,7 @@ impl Store {
         if scan.kind.is_some() {
             return Err(SYNTAX);
         }
-        let mut found: Vec<Vec<u8>> = vec![];
+        let mut found: Vec<Cow<'_, [u8]>> = vec![];
         let held = self.keys.get(key).map(|held| &**held);
         if held.is_some_and(|held| held.kind() != kind) {
             return Err(WRONG_TYPE);
@@ -66,14 +67,14 @@ impl Store {
             Some(Held::Set(held)) => held.scan(scan.from, scan.count, |member, ()| found.extend(scan.fits(member).then(|| member.into()))),
             Some(Held::Hash(held)) => held.scan(scan.from, scan.count, |field, value| {
                 if scan.fits(field) {
-                    found.extend([field.to_vec(), value.clone()]);
+                    found.extend([field.into(), value.into()]);
                 }
             }),
             Some(Held::Sorted(held)) => held.scores.scan(scan.from, scan.count, |member, score| {
                 if scan.fits(member) {
                     let mut text = vec![];
                     super::numbers::put_score(&mut text, *score);
-                    found.extend([member.to_vec(), text]);
+                    found.extend([member.into(), text.into()]);
                 }
             }),
             _ => 0,

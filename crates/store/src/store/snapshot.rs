@@ -57,6 +57,11 @@ impl Held {
             }
     }
 
+    /// A lower bound for the number of bytes that [`write`](Held::write) appends.
+    pub(super) fn data_length(&self) -> usize {
+        self.parts().1.iter().map(|part| part.len()).sum()
+    }
+
     /// Appends the requests that make a key what it is.
     pub(super) fn write(&self, out: &mut Vec<u8>, key: &[u8]) {
         self.write_with(out, key, &mut |_| ());

@@ -62,11 +62,11 @@ impl<'a> Options<'a> {
 impl Store {
     pub(super) fn sort(&mut self, name: &str, key: &[u8], words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         let options = Options::read(name, words)?;
-        let mut elements: Vec<Bytes> = match self.keys.get(key).map(|held| &**held) {
+        let mut elements: Vec<&[u8]> = match self.keys.get(key).map(|held| &**held) {
             None => vec![],
-            Some(Held::List(held)) => held.iter().cloned().collect(),
-            Some(Held::Set(held)) => held.names().map(<[u8]>::to_vec).collect(),
-            Some(Held::Sorted(held)) => held.ranked.range(0..held.ranked.len()).map(|(_, member)| member.to_vec()).collect(),
+            Some(Held::List(held)) => held.iter().map(Vec::as_slice).collect(),
+            Some(Held::Set(held)) => held.names().collect(),
+            Some(Held::Sorted(held)) => held.ranked.range(0..held.ranked.len()).map(|(_, member)| &**member).collect(),
             Some(_) => return Err(WRONG_TYPE),
         };
         // A name without a star is the same for all: they stay in their order.
@@ -75,38 +75,36 @@ impl Store {
         } else if options.descending {
             elements.reverse();
         }
-        let places = options.places(elements.len());
-        let mut found: Vec<Option<Bytes>> = vec![];
-        for element in elements.drain(places) {
-            if options.get.is_empty() {
-                found.push(Some(element));
-            } else {
-                found.extend(options.get.iter().map(|pattern| self.named(pattern, &element)));
-            }
-        }
-        match options.to {
-            None => {
-                out.list(found.len());
-                found.iter().for_each(|element| out.maybe(element.as_ref()));
-            }
-            Some(to) => {
-                out.count(found.len());
-                self.remove(to);
-                if !found.is_empty() {
-                    self.insert(to, Held::List(found.into_iter().map(Option::unwrap_or_default).collect::<VecDeque<_>>()));
-                    self.changed(to);
+        let elements = &elements[options.places(elements.len())];
+        let patterns: &[&[u8]] = if options.get.is_empty() { &[b"#"] } else { &options.get };
+        // There is a value for each pair of element and pattern, which can be far more than the state holds. Look them up one by one.
+        let values = elements.iter().flat_map(|element| patterns.iter().map(|pattern| self.named(pattern, element)));
+        let Some(to) = options.to else {
+            out.list(elements.len().saturating_mul(patterns.len()));
+            for value in values {
+                match value {
+                    _ if out.is_too_long() => break,
+                    Some(value) => out.bulk(value),
+                    None => out.nothing(),
                 }
             }
+            return Ok(());
+        };
+        let list: VecDeque<Bytes> = values.map(|value| value.unwrap_or_default().to_vec()).collect();
+        out.count(list.len());
+        self.remove(to);
+        if !list.is_empty() {
+            self.insert(to, Held::List(list));
+            self.changed(to);
         }
         Ok(())
     }
 
-    fn in_order(&self, elements: Vec<Bytes>, options: &Options<'_>) -> Result<Vec<Bytes>, &'static str> {
-        let weight = |element: &Bytes| options.by.map_or_else(|| Some(element.clone()), |by| self.named(by, element));
+    fn in_order<'a>(&self, elements: Vec<&'a [u8]>, options: &Options<'_>) -> Result<Vec<&'a [u8]>, &'static str> {
         let mut weighed = vec![];
         for element in elements {
-            let text = weight(&element);
-            let number = match &text {
+            let text = options.by.map_or(Some(element), |by| self.named(by, element));
+            let number = match text {
                 Some(text) if !options.as_text => float(text).map_err(|_| "-ERR One or more scores can't be converted into double\r\n")?,
                 _ => 0.0,
             };
@@ -120,17 +118,17 @@ impl Store {
     }
 
     /// What the key holds whose name is this one with the element for its star; `key_*->field` is a field of a hash, `#` the element itself.
-    fn named(&self, pattern: &[u8], element: &[u8]) -> Option<Bytes> {
+    fn named<'a>(&'a self, pattern: &[u8], element: &'a [u8]) -> Option<&'a [u8]> {
         if pattern == b"#" {
-            return Some(element.to_vec());
+            return Some(element);
         }
         let star = pattern.iter().position(|byte| *byte == b'*')?;
         let (before, after) = (&pattern[..star], &pattern[star + 1..]);
         let arrow = after.windows(2).position(|two| two == b"->").filter(|at| at + 2 < after.len());
         let key = [before, element, &after[..arrow.unwrap_or(after.len())]].concat();
         match (self.keys.get(&key).map(|held| &**held)?, arrow) {
-            (Held::Text(text), None) => Some(text.clone()),
-            (Held::Hash(hash), Some(arrow)) => hash.get(&after[arrow + 2..]).cloned(),
+            (Held::Text(text), None) => Some(text),
+            (Held::Hash(hash), Some(arrow)) => hash.get(&after[arrow + 2..]).map(Vec::as_slice),
             _ => None,
         }
     }

@@ -120,6 +120,16 @@ impl<V: Clone> Table<V> {
         found.map(|(name, value)| (&*name.bytes, value))
     }
 
+    /// The results of `count` calls of [`pick`](Table::pick).
+    pub(super) fn pick_many(&self, count: usize, mut random: impl FnMut() -> u64) -> Vec<(&[u8], &V)> {
+        if count > 1 && (1..=SHORT).contains(&self.len()) {
+            // `pick` would walk through a short map once for each element.
+            let all: Vec<_> = self.iter().collect();
+            return (0..count).map(|_| all[(random() % all.len() as u64) as usize]).collect();
+        }
+        (0..count).filter_map(|_| self.pick(random())).collect()
+    }
+
     /// `count` different elements, or all.
     pub(super) fn choose(&self, count: usize, mut random: impl FnMut() -> u64) -> Vec<(&[u8], &V)> {
         if count > self.len() / 4 {

@@ -6,6 +6,7 @@ mod any;
 mod blocked;
 mod limits;
 mod pieces;
+mod replies;
 mod sorted;
 mod transactions;
 

@@ -125,6 +125,8 @@ fn whatever_clients_say_replicas_stay_the_same() {
         (random >> 33) as usize % most
     };
     let (mut store, mut other, mut accepted) = (Store::default(), Store::default(), BTreeSet::new());
+    // A replica with a tiny limit for replies must keep the same state.
+    let (mut limited, limit) = (Store::default(), 16);
     for step in 0..200_000_u64 {
         let command = &COMMANDS[next(COMMANDS.len())];
         // There is to be something.
@@ -145,11 +147,16 @@ fn whatever_clients_say_replicas_stay_the_same() {
         other.apply(&request, &mut answers[1]);
         let said = String::from_utf8_lossy(&request[10..]).replace("\r\n", " ");
         assert_eq!(answers[0], answers[1], "{said}");
+        let mut reply = vec![];
+        limited.execute(&request, &mut reply, limit);
+        let is_refused = String::from_utf8_lossy(&reply).contains("the limit of");
+        assert!(if answers[0].len() > limit { is_refused } else { reply == answers[0] }, "{said}");
         if !answers[0].starts_with(b"-") {
             accepted.insert(name);
         }
         if step % 500 == 499 {
             assert_eq!(store, other, "{said}");
+            assert_eq!(store, limited, "{said}");
             assert_eq!(store.digest_data(), other.digest_data(), "{said}");
             comes_back(&store);
             let (mut snapshot, mut again) = (vec![], Store::default());
@@ -158,6 +165,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
             // One of them goes on from a snapshot.
             again.time(step / 10);
             store.time(step / 10);
+            limited.time(step / 10);
             assert_eq!(store.digest_data(), again.digest_data(), "after a snapshot");
             other = again;
         }
