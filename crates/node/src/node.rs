@@ -1,6 +1,7 @@
 //! The node of one process: frames in, frames out, many instances.
 
 mod recover;
+mod settings;
 
 use crate::InstanceId;
 use crate::app::{App, Join};
@@ -71,6 +72,8 @@ pub struct Node<P: Process> {
     /// The message of a panic that occurred while an instance was being created.
     init_panic: Option<String>,
     header: Header,
+    /// The digest of another cluster name whose frames are accepted.
+    alias: Option<u64>,
     opening: Opening,
     gathering: Gathering,
     /// The deadline for sending lingering messages.
@@ -114,6 +117,7 @@ impl<P: Process> Node<P> {
             current: 0,
             init_panic: None,
             header,
+            alias: None,
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
             shared: Shared::new(config, header),
@@ -192,7 +196,7 @@ impl<P: Process> Node<P> {
             Err(_) => return counters.frames_malformed += 1,
         };
         let Header { cluster, fingerprint, sender } = frame.header;
-        if cluster != self.header.cluster {
+        if cluster != self.header.cluster && Some(cluster) != self.alias {
             return counters.wrong_cluster += 1;
         }
         if fingerprint != self.header.fingerprint {

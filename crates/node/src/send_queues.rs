@@ -189,6 +189,15 @@ impl SendQueues {
         SendQueues { me: header.sender, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false }
     }
 
+    /// Frames get this header from now on.
+    pub(crate) fn set_header(&mut self, header: wire::Header) {
+        self.prefix = wire::prefix(&header);
+        self.filling.shared.bytes[..HEADER].copy_from_slice(&self.prefix);
+        self.leaving.shared.bytes[..HEADER].copy_from_slice(&self.prefix);
+        // The checksum covers the header.
+        self.sealed = false;
+    }
+
     /// Queues a message for all other processes, encoded by `write`. Returns false if the lane is full.
     #[inline]
     pub(crate) fn broadcast(&mut self, instance: u64, round: u64, write: impl FnOnce(&mut Vec<u8>)) -> Result<bool, TooLarge> {

@@ -1,0 +1,30 @@
+//! The settings of a node that may change while it runs.
+
+use super::Node;
+use crate::clock::Pace;
+use crate::wire::Opening;
+use heardof_core::process::Process;
+use heardof_core::value::digest_bytes;
+
+impl<P: Process> Node<P> {
+    /// Sends frames under this [cluster name](crate::Config::cluster) from now on, and accepts those with it or with `alias`. To rename a
+    /// running cluster, first give every node the new name as its alias.
+    pub fn set_cluster(&mut self, name: &str, alias: Option<&str>) {
+        self.header.cluster = digest_bytes(name.as_bytes());
+        self.alias = alias.map(|alias| digest_bytes(alias.as_bytes()));
+        self.opening = Opening::new(self.header);
+        self.shared.send_queues.set_header(self.header);
+    }
+
+    /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now on, and the grace period in proportion.
+    ///
+    /// # Panics
+    /// If it is 0.
+    pub fn set_round_timeout(&mut self, nanoseconds: u64) {
+        assert!(nanoseconds > 0, "the round time-out is positive");
+        let timing = &mut self.shared.config.timing;
+        let grace = u128::from(timing.grace) * u128::from(nanoseconds) / u128::from(timing.round_timeout);
+        (timing.round_timeout, timing.grace) = (nanoseconds, grace.try_into().unwrap_or(u64::MAX));
+        self.shared.pace = Pace::new(timing);
+    }
+}
