@@ -58,6 +58,7 @@ pub fn ask_at(
         socket.write_all(&tag)?;
     }
     socket.set_read_timeout(Some(patience))?;
+    socket.set_write_timeout(Some(patience))?;
     match access {
         None => converse(socket, question, is_whole),
         Some(Access(config)) => {

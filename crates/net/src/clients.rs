@@ -7,6 +7,10 @@
 //!
 //! If a client does not read its replies, the node stops reading its requests, and disconnects it when too much is queued. Other clients
 //! are not affected.
+//!
+//! At the limit of open files further clients wait, unless the service asks for an [overflow](Clients::allow_overflow).
+
+mod overflow;
 
 use crate::address::{Endpoint, Tag};
 use crate::error::would_block;
@@ -14,9 +18,11 @@ use crate::listener::Listener;
 use crate::queue::Queue;
 use crate::stream::{Stream, ends_when_dead, ends_when_lost};
 use crate::tls::Tls;
+use crate::{Address, NetError};
 use heardof_core::Pid;
 use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};
+use overflow::Overflow;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -50,13 +56,18 @@ const BOTH: Interest = Interest::READABLE.add(Interest::WRITABLE);
 
 /// Ends the wait of a node for the network, from any thread.
 #[derive(Clone, Debug)]
-pub struct Waker(Arc<mio::Waker>);
+pub struct Waker(Option<Arc<mio::Waker>>);
 
 impl Waker {
+    /// A waker that does nothing, for a driver that schedules the turns of its node itself.
+    pub fn noop() -> Waker {
+        Waker(None)
+    }
+
     /// The node has its next turn at once.
     pub fn wake(&self) {
         // The only error is that of a full counter of wake-ups, and then the node is awake.
-        let _ = self.0.wake();
+        let _ = self.0.as_ref().map(|waker| waker.wake());
     }
 }
 
@@ -101,6 +112,7 @@ fn most_clients() -> usize {
 /// The clients of a process.
 pub struct Clients {
     most: usize,
+    overflow: Overflow,
     registry: Registry,
     tls: Option<Tls>,
     listener: Option<Listener>,
@@ -122,17 +134,15 @@ pub struct Clients {
 
 impl Clients {
     /// With `tls`, all connections are secured.
-    pub(crate) fn open(registry: Registry, mut listener: Option<Listener>, tls: Option<Tls>) -> io::Result<Clients> {
-        if let Some(listener) = &mut listener {
-            listener.register(&registry, Token(FIRST))?;
-        }
+    pub(crate) fn new(registry: Registry, tls: Option<Tls>) -> Clients {
         let (places, free, buffer) = (vec![], vec![], vec![0; FEW + READ]);
         let (waiting, unread, gone) = (vec![], vec![], vec![]);
-        Ok(Clients {
+        Clients {
             most: most_clients(),
+            overflow: Overflow::default(),
             registry,
             tls,
-            listener,
+            listener: None,
             knocks: false,
             places,
             free,
@@ -142,7 +152,17 @@ impl Clients {
             waiting,
             unread,
             gone,
-        })
+        }
+    }
+
+    /// Accepts connections at this address from now on, or at none.
+    ///
+    /// # Errors
+    /// If process `me` cannot listen there.
+    pub fn bind(&mut self, me: Pid, address: Option<&Address>) -> Result<(), NetError> {
+        (self.listener, self.knocks) = (None, false);
+        let Some(address) = address else { return Ok(()) };
+        self.listener.insert(Listener::bind(me, address)?).register(&self.registry, Token(FIRST)).map_err(NetError::Network)
     }
 
     /// Takes a place for a client in this process, which has no connection: what is sent there is dropped.
@@ -157,7 +177,7 @@ impl Clients {
     /// # Errors
     /// If the system has no more open files.
     pub fn waker(&self) -> io::Result<Waker> {
-        mio::Waker::new(&self.registry, Token(FIRST - 1)).map(|waker| Waker(waker.into()))
+        mio::Waker::new(&self.registry, Token(FIRST - 1)).map(|waker| Waker(Some(waker.into())))
     }
 
     /// How many there are.
@@ -281,6 +301,7 @@ impl Clients {
         if let Some(client) = self.places[place].take() {
             self.unwritten -= client.out.rest().len();
             self.gone.push(client.id);
+            self.keep(client.id);
             self.free.push(place);
         }
     }
@@ -325,11 +346,12 @@ impl Clients {
     }
 
     fn accept(&mut self) {
-        while self.knocks && self.count() < self.most {
+        self.promote_overflow();
+        while self.knocks && self.may_accept() {
             let Some(listener) = &self.listener else { return };
             match listener.accept() {
                 // One that the system does not watch is of no use: it is dropped, and may come again.
-                Ok((stream, _)) => _ = self.admit(stream, None, None),
+                Ok((stream, _)) => _ = self.admit(stream, None, None).map(|client| self.note_accepted(client)),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if would_block(&error) => self.knocks = false,
                 // Too many open files, perhaps: it is tried again in the next turn.

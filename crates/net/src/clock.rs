@@ -1,6 +1,6 @@
 //! The clocks: the only place of this crate that reads them.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Now, by the monotonic clock.
 #[expect(clippy::disallowed_methods, reason = "the drivers are where time comes from")]
@@ -13,4 +13,20 @@ pub(crate) fn now() -> Instant {
 pub fn unix_time() -> u64 {
     use std::time::SystemTime;
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+}
+
+/// A moment of the monotonic clock by which a blocking operation has to end.
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline(Instant);
+
+impl Deadline {
+    /// The moment that is `duration` from now.
+    pub fn after(duration: Duration) -> Deadline {
+        Deadline(now() + duration)
+    }
+
+    /// The time until then; `None` once it has passed.
+    pub fn remaining(self) -> Option<Duration> {
+        Some(self.0.saturating_duration_since(now())).filter(|remaining| !remaining.is_zero())
+    }
 }

@@ -12,7 +12,6 @@ use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{Disk, Opened};
-use crate::listener::Listener;
 use crate::refused::Losses;
 use crate::refused::{Greeting, Refusals, Refused};
 use crate::tls::Tls;
@@ -198,8 +197,8 @@ impl Host {
     pub(crate) fn clients(&self, cluster: &Cluster, me: Pid, address: Option<&Address>) -> Result<Clients, NetError> {
         let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me)).transpose()?;
         let registry = self.transport.registry().try_clone().map_err(NetError::Network)?;
-        let listener = address.map(|address| Listener::bind(me, address)).transpose()?;
-        Clients::open(registry, listener, tls).map_err(NetError::Network)
+        let mut clients = Clients::new(registry, tls);
+        clients.bind(me, address).map(|()| clients)
     }
 
     /// Lets the other nodes of this thread run instead of waiting so long. Returns how long it may still [wait](Host::wait).

@@ -38,7 +38,7 @@ pub use address::{Address, Endpoint};
 pub use ask::{Access, ask, ask_at};
 pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
-pub use clock::unix_time;
+pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
 pub use driver::{Ending, Event, Options, Outcome, run};
 pub use error::NetError;
