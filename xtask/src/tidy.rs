@@ -50,7 +50,7 @@ const ARROWS: [(&str, &[&str]); 25] = [
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
     ("sim", &["heardof-core", "heardof-node", "heardof-parallel"]),
-    ("log", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net"]),
+    ("log", &["heardof-core", "heardof-algorithms", "heardof-node", "heardof-net", "heardof-linear"]),
     (
         "cli",
         &[

@@ -2,10 +2,12 @@
 //! ([`Setup::secret`](crate::Setup)), the caller must know it.
 
 use crate::Location;
-use crate::members::{Member, Members};
+use crate::config::redacted;
+use crate::members::{CHANGE_TIMEOUT, Change, Member, Members};
 use crate::progress::{Heartbeat, Progress};
 use crate::server::{frame, hello, kind};
-use heardof_net::{Address, NetError};
+use heardof_net::{Address, Deadline, NetError};
+use std::fmt;
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -15,16 +17,20 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The pause before a request is repeated.
 const PAUSE: Duration = Duration::from_millis(20);
-/// How long a change may take, counting pauses and time-outs.
-const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often a closed connection is tried again.
 const RECONNECTS: usize = 25;
 
 /// The credentials for admin requests.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Access {
     secret: String,
     certificate: Option<heardof_net::Access>,
+}
+
+impl fmt::Debug for Access {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Access").field("secret", &redacted(&self.secret)).field("has_certificate", &self.certificate.is_some()).finish()
+    }
 }
 
 impl Access {
@@ -42,46 +48,18 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     let mut out = hello(&access.secret);
     frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
     let length = |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
-    let answer = heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, |answer| {
-        length(answer).is_some_and(|length| answer.len() >= length)
-    });
+    let is_whole = |answer: &[u8]| length(answer).is_some_and(|length| answer.len() >= length);
+    // The time-out of the socket does not end an answer that trickles in.
+    let deadline = Deadline::after(PATIENCE);
+    let is_over = |answer: &[u8]| is_whole(answer) || !answer.is_empty() && deadline.remaining().is_none();
     let silent = || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
-    let answer = answer.map_err(|error| if error.kind() == io::ErrorKind::WouldBlock { silent() } else { error })?;
+    let answer = match heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
+        Ok(answer) if is_whole(&answer) => answer,
+        Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
+        _ => return Err(silent()),
+    };
     let text = answer.get(4 + 1 + 8..).unwrap_or_default();
     String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
-}
-
-/// A change of the members.
-#[derive(Clone, Copy)]
-enum Change {
-    /// `has_log`: the replica has run before, so it may be a member since an earlier incarnation.
-    Add {
-        member: Member,
-        has_log: bool,
-    },
-    Remove(SocketAddr),
-}
-
-impl Change {
-    fn request(self) -> String {
-        match self {
-            Change::Add { member, .. } => format!("add {member}"),
-            Change::Remove(identity) => format!("remove {identity}"),
-        }
-    }
-
-    /// Whether it is done, given the members that the leader knows.
-    fn is_done(self, members: &Members) -> bool {
-        match self {
-            Change::Add { member, .. } => members.place(member.peer).is_some(),
-            Change::Remove(identity) => members.place(identity).is_none(),
-        }
-    }
-
-    /// The same for a follower, which may have missed the opposite change before this one.
-    fn is_done_at_follower(self, members: &Members) -> bool {
-        matches!(self, Change::Add { member, has_log } if members.list.contains(&member) || has_log && self.is_done(members))
-    }
 }
 
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers or the request is refused.
@@ -105,22 +83,25 @@ impl Admin {
 
     /// The addresses and lag of members and learners. Empty if that replica's release does not report them.
     pub fn progress(&self) -> io::Result<Vec<Progress>> {
-        Ok(Heartbeat::parse(&self.read(&Heartbeat::default().to_string())?).unwrap_or_default().replicas)
+        Ok(self.heartbeat()?.replicas)
     }
 
-    /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that.
+    /// Empty if that replica's release has no heartbeats.
+    pub(crate) fn heartbeat(&self) -> io::Result<Heartbeat> {
+        Ok(Heartbeat::parse(&self.read(&Heartbeat::default().to_string())?).unwrap_or_default())
+    }
+
+    /// Removes the replica of this [name](Location::name), if it is a member. Returns the members after that. If it fails
+    /// after 20 seconds, the removal may be in a slot that is decided when a majority returns.
     pub fn remove(&self, name: &str) -> io::Result<Members> {
         self.change(Change::Remove(crate::identity(name)))
-    }
-
-    pub(crate) fn add(&self, member: Member, has_log: bool) -> io::Result<Members> {
-        self.change(Change::Add { member, has_log })
     }
 
     /// A replica closes its connections for a moment when the members change.
     fn read(&self, question: &str) -> io::Result<String> {
         use io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
-        for _ in 0..RECONNECTS {
+        let deadline = Deadline::after(PATIENCE);
+        for _ in (0..RECONNECTS).take_while(|_| deadline.remaining().is_some()) {
             match ask(&self.access, &self.address, question) {
                 Err(error) if matches!(error.kind(), ConnectionRefused | ConnectionReset | UnexpectedEof) => {
                     std::thread::park_timeout(PAUSE)
@@ -133,12 +114,14 @@ impl Admin {
 
     /// Asks until it is as wished.
     fn change(&self, change: Change) -> io::Result<Members> {
+        let deadline = Deadline::after(CHANGE_TIMEOUT);
         let mut known: Vec<Location> = self.progress()?.into_iter().filter_map(|replica| replica.location).collect();
         if known.is_empty() {
             known = self.members()?.list.iter().filter_map(Location::of).collect();
         }
         let others = known.into_iter().map(|location| location.clients).collect();
-        repeat(&self.address, others, |at, question| ask(&self.access, at, question), change)
+        let has_time = || deadline.remaining().is_some();
+        repeat(&self.address, others, |at, question| ask(&self.access, at, question), has_time, change)
     }
 }
 
@@ -147,11 +130,12 @@ fn repeat(
     first: &Address,
     others: Vec<Address>,
     mut ask: impl FnMut(&Address, &str) -> io::Result<String>,
+    has_time: impl Fn() -> bool,
     change: Change,
 ) -> io::Result<Members> {
     let mut others = others.into_iter().chain([first.clone()]).cycle();
-    let (mut at, mut waited, mut has_failed) = (first.clone(), Duration::ZERO, false);
-    while waited < CHANGE_TIMEOUT {
+    let (mut at, mut has_failed) = (first.clone(), false);
+    while has_time() {
         match ask(&at, &change.request()) {
             Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
                 (Some(members), _) if change.is_done(&members) => return Ok(members),
@@ -167,15 +151,9 @@ fn repeat(
                 // The change has just begun.
                 _ => {}
             },
-            Err(error) => {
-                if error.kind() == io::ErrorKind::TimedOut {
-                    waited += PATIENCE;
-                }
-                (at, has_failed) = (others.next().unwrap_or(at), true);
-            }
+            Err(_) => (at, has_failed) = (others.next().unwrap_or(at), true),
         }
         std::thread::park_timeout(PAUSE);
-        waited += PAUSE;
     }
     Err(io::Error::new(
         io::ErrorKind::TimedOut,
@@ -193,10 +171,12 @@ pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Member
 
 /// Adds a replica and returns the new members. An existing member with the same address stays unchanged: see [`Member::life`].
 ///
+/// The new member counts towards the majority at once. Prefer [`join`](crate::join), which adds a replica only after it has caught up.
+///
 /// # Errors
 /// If no replica answers, or the request is refused.
 pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::Result<Members> {
-    Admin::new(access, client_address.into()).add(member, false)
+    Admin::new(access, client_address.into()).change(Change::Add(member))
 }
 
 /// Removes the replica with this address.
@@ -218,22 +198,22 @@ mod tests {
         let member = |life| Member { peer: at(3), door: at(4), life };
         let known = Members { epoch: 1, list: vec![member(7)] };
         for (case, change, is_confirmed) in [
-            ("this incarnation was added", Change::Add { member: member(7), has_log: false }, true),
-            ("a member restarts", Change::Add { member: member(8), has_log: true }, true),
-            ("the follower may have missed a removal", Change::Add { member: member(8), has_log: false }, false),
+            ("this incarnation was added", Change::Add(member(7)), true),
+            ("the follower may have missed a removal", Change::Add(member(8)), false),
             ("the follower may have missed a join", Change::Remove(at(5)), false),
         ] {
-            let mut timeouts = 0;
+            let timeouts = std::cell::Cell::new(0);
             let ask = |at: &Address, question: &str| {
                 if *at != follower {
-                    timeouts += 1;
+                    timeouts.set(timeouts.get() + 1);
                     return Err(io::ErrorKind::TimedOut.into());
                 }
                 Ok(if question.is_empty() { known.to_string() } else { "ask 127.0.0.1:2".into() })
             };
-            let answer = repeat(&follower, vec![], ask, change).map_err(|error| error.kind());
+            let answer =
+                repeat(&follower, vec![], ask, || PATIENCE * timeouts.get() < CHANGE_TIMEOUT, change).map_err(|error| error.kind());
             let expected = if is_confirmed { (Ok(known.clone()), PATIENCE) } else { (Err(io::ErrorKind::TimedOut), CHANGE_TIMEOUT) };
-            assert_eq!((answer, PATIENCE * timeouts), expected, "{case}");
+            assert_eq!((answer, PATIENCE * timeouts.get()), expected, "{case}");
         }
     }
 }

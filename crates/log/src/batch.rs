@@ -20,6 +20,7 @@
 //!
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
+use crate::cluster::Charter;
 use crate::members::Members;
 use heardof_core::datum::{Datum, Sort};
 use heardof_core::value::{DecodeError, Value, take};
@@ -34,7 +35,7 @@ pub(crate) const HEADER: usize = 26;
 const ORIGIN: u32 = u32::MAX;
 /// The batch names no leader.
 const NOBODY: u16 = u16::MAX;
-/// The batch holds the new members instead of commands.
+/// The batch holds text instead of commands: the new members, or the charter of the cluster.
 const CHANGE: u16 = u16::MAX - 1;
 
 /// How long a command may be, in bytes: one slot has to have room for it.
@@ -157,13 +158,30 @@ impl Batch {
 
     /// Creates a batch that changes the members from the next slot on.
     pub fn change(origin: u64, number: u64, members: &Members) -> Batch {
+        Batch::with_text(origin, number, members)
+    }
+
+    pub(crate) fn with_text(origin: u64, number: u64, text: &impl fmt::Display) -> Batch {
         let header = [&origin.to_le_bytes()[..], &number.to_le_bytes(), &CHANGE.to_le_bytes(), &[0; 8]].concat();
-        Batch([header, members.to_string().into_bytes()].concat().into())
+        Batch([header, text.to_string().into_bytes()].concat().into())
     }
 
     /// The new members, if this batch is a membership change.
     pub fn changes(&self) -> Option<Members> {
-        (self.0[16..18] == CHANGE.to_le_bytes()).then(|| Members::parse(std::str::from_utf8(&self.0[HEADER..]).ok()?)).flatten()
+        Members::parse(self.text()?)
+    }
+
+    pub(crate) fn charter(&self) -> Option<Charter> {
+        self.text()?.parse().ok()
+    }
+
+    #[inline]
+    pub(crate) fn has_commands(&self) -> bool {
+        self.0[16..18] != CHANGE.to_le_bytes()
+    }
+
+    fn text(&self) -> Option<&str> {
+        if self.has_commands() { None } else { std::str::from_utf8(&self.0[HEADER..]).ok() }
     }
 
     fn word(&self, at: usize) -> u64 {
@@ -194,8 +212,7 @@ impl Batch {
 
     /// Its commands.
     pub fn records(&self) -> Records<'_> {
-        let is_change = self.0[16..18] == CHANGE.to_le_bytes();
-        Records(if is_change { &[] } else { &self.0[HEADER..] })
+        Records(if self.has_commands() { &self.0[HEADER..] } else { &[] })
     }
 
     /// The encoded batch.

@@ -2,12 +2,14 @@
 
 use crate::{Event, Location};
 use heardof_net::{Address, SharedThread};
+use std::fmt;
+use std::io::Write;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 /// The settings of one replica, and the addresses of all.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Config {
     /// The index of this replica in the address lists.
     pub me: usize,
@@ -17,7 +19,7 @@ pub struct Config {
     pub client_addresses: Vec<Address>,
     /// The [names](Location::name) of the replicas, as far as they have any.
     pub names: Vec<Option<String>>,
-    /// How long the leader may be silent before another replica takes over.
+    /// How long the leader may be silent before another replica takes over. Distant replicas use six round trips if that is more.
     pub timeout: Duration,
     /// The folder in which this replica keeps log, votes and snapshots. Without one, commands survive as long as a majority does not crash.
     pub storage: Option<PathBuf>,
@@ -34,7 +36,7 @@ pub struct Config {
     pub thread: Option<SharedThread>,
     /// Returns true to stop the replica. It first answers the commands it has accepted, and hands over if it leads.
     pub ends: fn() -> bool,
-    /// Receives events for the operator, on the replica's thread.
+    /// Receives events for the operator, on the replica's thread. The default prints the warning `unprotected` to standard error.
     pub on_event: fn(&Event),
 }
 
@@ -54,7 +56,7 @@ impl Config {
             compare_every: Duration::from_secs(300),
             thread: None,
             ends: || false,
-            on_event: |_| (),
+            on_event: print_if_unprotected,
         }
     }
 
@@ -96,10 +98,58 @@ impl Config {
         }
         Ok(all)
     }
+
+    /// A warning if other machines can reach this client address, and need no credentials there.
+    pub(crate) fn access_warning(&self, clients: &Address) -> Option<Event> {
+        let host = clients.host();
+        let is_loopback = host.parse().map_or(host == "localhost", |ip: std::net::IpAddr| ip.to_canonical().is_loopback());
+        let why = "without a secret or certificates, anybody who reaches this address can read the state and remove replicas";
+        let is_open = !is_loopback && self.secret.is_empty() && self.certificates.is_none();
+        is_open.then(|| Event::warn(UNPROTECTED).with("clients", clients).with("why", why))
+    }
+}
+
+/// The name of the warning that anybody who reaches the client address can act as a replica.
+const UNPROTECTED: &str = "unprotected";
+
+fn print_if_unprotected(event: &Event) {
+    if event.event == UNPROTECTED {
+        // A program without a standard error stream runs all the same.
+        let _ = writeln!(std::io::stderr(), "heardof-log: {event}");
+    }
+}
+
+/// Shows whether there is a secret, but not which.
+pub(crate) fn redacted(secret: &str) -> &'static str {
+    if secret.is_empty() { "" } else { "<redacted>" }
+}
+
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Config")
+            .field("me", &self.me)
+            .field("peer_addresses", &self.peer_addresses)
+            .field("client_addresses", &self.client_addresses)
+            .field("names", &self.names)
+            .field("timeout", &self.timeout)
+            .field("storage", &self.storage)
+            .field("secret", &redacted(&self.secret))
+            .field("certificates", &self.certificates)
+            .field("propose_as", &self.propose_as)
+            .field("compare_every", &self.compare_every)
+            .field("thread", &self.thread)
+            .finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for Setup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Setup").field(&Config::from(self)).finish()
+    }
 }
 
 /// The part of a [`Config`] that replicas at fixed IP addresses need.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Setup {
     /// The index of this replica in the address lists.
     pub me: usize,
@@ -131,7 +181,7 @@ impl Setup {
     /// until it is killed.
     pub fn new(me: usize, peers: Vec<SocketAddr>, doors: Vec<SocketAddr>) -> Setup {
         let (timeout, secret) = (Setup::TIMEOUT, String::new());
-        Setup { me, peers, doors, timeout, storage: None, secret, certificates: None, ends: || false, tell: |_| () }
+        Setup { me, peers, doors, timeout, storage: None, secret, certificates: None, ends: || false, tell: print_if_unprotected }
     }
 }
 
@@ -145,4 +195,24 @@ impl From<&Setup> for Config {
 /// The [names of the certificate](Location::certificate_names) of a replica at these addresses.
 pub fn certificate_names(peer: SocketAddr, door: SocketAddr) -> Vec<String> {
     Location::plain(peer, door).certificate_names()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_open_port_is_reported_and_a_secret_is_not_printed() {
+        let open = Config::new(0, vec![], vec![]);
+        let protected = Config { secret: "sesame".into(), ..open.clone() };
+        for (address, is_reachable) in
+            [("127.0.0.2:1", false), ("[::1]:1", false), ("localhost:1", false), ("0.0.0.0:1", true), ("db:1", true)]
+        {
+            let warns = |config: &Config| config.access_warning(&address.parse().expect("an address")).is_some();
+            assert_eq!((warns(&open), warns(&protected)), (is_reachable, false), "{address}");
+        }
+        let setup = Setup { secret: "sesame".into(), ..Setup::new(0, vec![], vec![]) };
+        let access = crate::admin::Access::of("sesame", None).expect("no certificate is needed");
+        assert!(!format!("{protected:?} {setup:?} {access:?}").contains("sesame"));
+    }
 }

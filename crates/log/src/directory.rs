@@ -10,13 +10,15 @@
 //! ```
 
 use crate::Member;
+use crate::fs::FileSystem;
 use heardof_core::value::digest_bytes;
 use heardof_net::{Address, Endpoint, NetError};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io::{self, Write};
+use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 const FORMAT: &str = "addresses 1";
 /// The upper half of the identities of names: the prefix that is reserved for discarded traffic (RFC 6666).
@@ -114,7 +116,7 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
 pub(crate) struct Directory {
     known: BTreeMap<SocketAddr, Location>,
     given: Vec<Location>,
-    file: Option<PathBuf>,
+    file: Option<(Arc<dyn FileSystem>, PathBuf)>,
 }
 
 /// Where the connections to a replica go.
@@ -133,12 +135,14 @@ impl Endpoints {
 
 impl Directory {
     /// What the folder has stored, and what is new in the configuration.
-    pub(crate) fn open(folder: Option<&Path>, given: Vec<Location>) -> Result<Directory, NetError> {
-        let mut directory = Directory { file: folder.map(|folder| folder.join("addresses")), ..Directory::default() };
-        if let Some(path) = directory.file.clone().filter(|path| path.exists()) {
+    pub(crate) fn open(files: &Arc<dyn FileSystem>, folder: Option<&Path>, given: Vec<Location>) -> Result<Directory, NetError> {
+        let mut directory = Directory::default();
+        if let Some(path) = folder.map(|folder| folder.join("addresses")) {
             let wrong = || io::Error::other(format!("expected the format `{FORMAT}`; delete this file to use the configured addresses"));
-            let read = std::fs::read_to_string(&path).and_then(|text| directory.read(&text).ok_or_else(wrong));
-            read.map_err(|error| NetError::File { path, error })?;
+            let parse = |bytes: Vec<u8>| directory.read(&String::from_utf8_lossy(&bytes)).ok_or_else(wrong);
+            let read = files.read(&path).and_then(|bytes| bytes.map_or(Ok(()), parse));
+            read.map_err(|error| NetError::File { path: path.clone(), error })?;
+            directory.file = Some((files.clone(), path));
         }
         let before = std::mem::replace(&mut directory.given, given.clone());
         given.iter().filter(|location| !before.contains(location)).for_each(|location| _ = directory.learn(location));
@@ -146,7 +150,7 @@ impl Directory {
     }
 
     fn read(&mut self, text: &str) -> Option<()> {
-        let mut lines = text.lines();
+        let mut lines = text.trim_start_matches('\u{feff}').lines();
         lines.next().filter(|line| *line == FORMAT)?;
         for line in lines {
             let [kind, peers, clients] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
@@ -162,14 +166,10 @@ impl Directory {
 
     /// Writes the file, if there is anything to remember.
     pub(crate) fn store(&self) -> io::Result<()> {
-        let Some(path) = self.file.as_ref().filter(|_| !self.known.is_empty()) else { return Ok(()) };
-        let new = path.with_extension("new");
-        let mut file = std::fs::File::create(&new)?;
-        writeln!(file, "{FORMAT}")?;
-        self.given.iter().try_for_each(|location| writeln!(file, "given {location}"))?;
-        self.known.values().try_for_each(|location| writeln!(file, "known {location}"))?;
-        file.sync_all()?;
-        std::fs::rename(new, path)
+        let Some((files, path)) = self.file.as_ref().filter(|_| !self.known.is_empty()) else { return Ok(()) };
+        let given = self.given.iter().map(|location| format!("given {location}\n"));
+        let known = self.known.values().map(|location| format!("known {location}\n"));
+        files.replace(path, format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes())
     }
 
     pub(crate) fn locate(&self, member: &Member) -> Option<Location> {
@@ -198,16 +198,17 @@ mod tests {
     fn a_learned_address_counts_until_the_configuration_changes() {
         let folder = std::env::temp_dir().join(format!("heardof-directory-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("there is room");
+        let files = crate::environment::Environment::os().files;
         let at = |host: &str| Location::parse(&format!("a={host}:1"), &format!("{host}:2")).expect("addresses");
         // One start after the other: what is configured, what counts, and what a heartbeat brings.
         for (given, expected, learned) in [("one", "one", "two"), ("one", "two", "two"), ("three", "three", "three")] {
-            let mut directory = Directory::open(Some(&folder), vec![at(given)]).expect("its own file");
+            let mut directory = Directory::open(&files, Some(&folder), vec![at(given)]).expect("its own file");
             assert_eq!(directory.locate(&at("any").member(0)), Some(at(expected)));
             assert_eq!(directory.learn(&at(learned)), learned != expected);
             directory.store().expect("there is room");
         }
         std::fs::write(folder.join("addresses"), "addresses 2\n").expect("there is room");
-        assert!(Directory::open(Some(&folder), vec![]).is_err_and(|error| error.to_string().contains(FORMAT)));
+        assert!(Directory::open(&files, Some(&folder), vec![]).is_err_and(|error| error.to_string().contains(FORMAT)));
         std::fs::remove_dir_all(folder).expect("it is there");
     }
 }

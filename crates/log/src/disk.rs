@@ -1,246 +1,95 @@
-//! The storage of a replica: a folder with `journal.7` and later journals, `snapshot.7` (the state at the start of that journal), and
-//! `lock`.
+//! The storage of a replica: journals, and a snapshot of the state before them. `files` lists what a data directory contains.
 //!
-//! Journals are pre-filled with zeros, so that a sync only has to write data. The next journal is prepared while the current one is in use.
-//! When the journals have grown long, a snapshot for the start of the next journal is written in the background; it makes the older files
-//! obsolete.
+//! The next journal is prepared while the current one is in use. When the journals have grown long, a snapshot for the start of the next
+//! journal is written in the background; it makes the older files obsolete. Replicas that started together stagger their snapshots.
 //!
 //! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes snapshots often enough that journals take
 //! a quarter of the space that the log had. If the journals have taken the last byte, deleting the file `reserve` makes space for the
 //! snapshot that replaces them.
-//!
-//! Votes wait for the same disk. So background work runs in small steps with pauses, and replicas that started together stagger their
-//! snapshots. Deleting a journal stalls the file system, so an old one is renamed (`spare.2`) and reused.
 
-use crate::files::ReadsDisk;
-use crate::journal::{Journal, Reading, Write, write_snapshot_file};
+mod files;
+mod journal_file;
+mod load;
+
+use crate::environment::{Environment, Job};
+use crate::error::{MachineStep, ReplicaError};
+use crate::fs::{Lock, Mode};
+use crate::injected_bug::{Bug, injected};
+use crate::journal::{Journal, Write, write_snapshot_file};
 use crate::machine::StateMachine;
-use crate::replica::{Past, Replica};
-use heardof_core::Pid;
-use heardof_net::{FileLock, NetError};
+use crate::replica::{Past, Replica, Vote};
+use crate::standing::Standing;
+use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
+use heardof_net::NetError;
 use heardof_node::InstanceId;
-use heardof_node::storage::{Owner, Refusal};
+use heardof_node::storage::Owner;
+use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
+use load::{Loader, load};
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions};
-use std::io::{self, ErrorKind, Seek, SeekFrom, Write as _};
+use std::io::{self, ErrorKind};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, Sender, channel};
-use std::thread::JoinHandle;
-use std::time::Duration;
 
-/// How many bytes of zeros a journal begins with; one of a replica that comes back is needed at once, and has fewer.
-const ROOM: u64 = 32 << 20;
-const FIRST: u64 = 8 << 20;
-/// The next journal is begun when there is room for so much. It is made from when a quarter of the room is used.
-const LITTLE: u64 = 2 << 20;
-/// How many parts it is made in.
-const PARTS: u64 = ROOM / ZEROS as u64;
-const ZEROS: usize = 256 << 10;
-/// So many bytes of journals need no snapshot.
-const SMALL: u64 = 256 << 20;
-/// How long the disk is left alone after each part of what is written beside the replica.
-const PAUSE: Duration = Duration::from_millis(5);
-/// How long a full disk is left alone before the next try, in nanoseconds; and before the next try to make room.
-const FULL: u64 = 100_000_000;
-const NO_ROOM: u64 = 1_000_000_000;
-/// A journal without zeros grows by so many bytes at a time. On a small disk there are so many bytes of journals at least before a snapshot.
-const STEP: u64 = 1 << 20;
+/// The size of the journal after a restart. It is needed at once, and so is smaller than the others.
+const RESTART_JOURNAL_BYTES: u64 = 8 << 20;
+/// The next journal begins when the current one has this much space left.
+const SWITCH_BYTES: u64 = 2 << 20;
+/// Journals of this total size need no snapshot.
+const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
+/// The pause before a write to a full disk is tried again, and before the next attempt to free space, in nanoseconds.
+const RETRY_WRITE: u64 = 100_000_000;
+const RETRY_COMPACTION: u64 = 1_000_000_000;
 
-/// A file of zeros that holds space for a new journal and a small snapshot.
-const RESERVE: &str = "reserve";
-const RESERVE_BYTES: u64 = 4 << 20;
-
-/// A file that marks a folder whose state differs from that of the other replicas.
-const DIVERGED: &str = "diverged";
+/// The instances whose votes have become durable, and the rounds that they enter.
+type Resumed = Vec<(InstanceId, u64)>;
 
 /// An open disk.
-#[derive(Debug)]
 pub struct Disk {
-    folder: PathBuf,
+    files: Files,
     owner: Owner,
-    _lock: FileLock,
     /// What is written to; none before [`begin`](Disk::begin).
-    open: Option<Open>,
-    number: u64,
-    /// The next journal, which is being made.
-    next: Option<Next>,
-    /// How many bytes of journals there are since the last snapshot, without the open one.
-    since: u64,
-    /// Votes of the last life.
-    votes: BTreeMap<u64, crate::replica::Vote>,
-    /// What there was no room for, and when it is tried again.
+    current: Option<(Journal, JournalFile)>,
+    /// The last journals that end in filler. The next one gets the number at the end of this range.
+    filled: Range<u64>,
+    next: Option<NextJournal>,
+    /// How many temporary files have been named.
+    temporaries: u64,
+    /// How many bytes of journals there are since the last snapshot, without the current one.
+    older_bytes: u64,
+    /// Votes of the last incarnation.
+    votes: BTreeMap<u64, Vote>,
+    /// A write for which there was no space, and when it is tried again.
     stuck: Option<(Write, u64)>,
-    /// A snapshot that is being written, for the journal with this number.
-    writing: Option<(JoinHandle<io::Result<u64>>, u64)>,
-    /// How long the last one was.
-    snapshot: u64,
-    /// What is there from earlier lives is to be replaced by a snapshot.
-    is_old: bool,
-    /// No snapshot is to be begun now, if that can wait.
-    postponed: bool,
-    /// The disk was full: after so many bytes of journals another snapshot is written. And when that is tried again.
-    small: Option<(u64, u64)>,
-    /// The snapshot that is being written needs the space of the reserve, so the journal must not grow.
-    uses_reserve: bool,
+    snapshots: Snapshots,
+    /// Set once the disk has been full.
+    scarcity: Option<Scarcity>,
     /// How often the disk was full.
     pub full: u64,
+    _lock: Lock,
 }
 
-#[derive(Debug)]
-struct Open {
-    journal: Journal,
-    file: File,
-    at: u64,
-    /// Zeros reach so far.
-    room: u64,
+#[derive(Default)]
+struct Snapshots {
+    /// The job that writes one, and returns its length; `None` if the state machine has failed.
+    job: Option<Job<io::Result<Option<u64>>>>,
+    /// The length of the last one.
+    bytes: u64,
+    /// The journals of earlier incarnations are still to be replaced.
+    is_due: bool,
+    /// None is to be started now, if it can wait.
+    is_postponed: bool,
+    /// The job needs the space of the reserve, so the journal must not grow.
+    uses_reserve: bool,
+    /// The replica has taken the state of another one, which no snapshot on this disk has yet.
+    is_missing: bool,
 }
 
-/// A journal that is being made beside the replica, as fast as the one before is used up.
-#[derive(Debug)]
-struct Next {
-    file: JoinHandle<io::Result<File>>,
-    /// Each allows one part.
-    parts: Sender<()>,
-    allowed: u64,
-}
-
-impl Next {
-    fn allow(&mut self, parts: u64) {
-        for _ in self.allowed..parts.min(PARTS) {
-            self.allowed += 1;
-            // If it has failed, it says so when it is needed.
-            let _ = self.parts.send(());
-        }
-    }
-}
-
-fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
-}
-
-/// The numbers of the files with this name, in order.
-fn numbers(folder: &Path, name: &str) -> io::Result<Vec<u64>> {
-    let of =
-        |entry: io::Result<std::fs::DirEntry>| entry.map(|e| e.file_name().to_str()?.strip_prefix(name)?.strip_prefix('.')?.parse().ok());
-    let found: Vec<Option<u64>> = std::fs::read_dir(folder)?.map(of).collect::<io::Result<_>>()?;
-    let mut found: Vec<u64> = found.into_iter().flatten().collect();
-    found.sort_unstable();
-    Ok(found)
-}
-
-/// Writes so many zeros at the end, and syncs. All or none of them.
-fn fill(file: &mut File, count: u64) -> io::Result<()> {
-    let before = file.seek(SeekFrom::End(0))?;
-    let filled = file.write_all(&vec![0; count as usize]).and_then(|()| file.sync_all());
-    if filled.is_err() {
-        file.set_len(before)?;
-    }
-    filled
-}
-
-/// Creates the reserve if it is missing and there is space for it.
-fn set_aside(folder: &Path) -> io::Result<()> {
-    let path = folder.join(RESERVE);
-    if path.metadata().is_ok_and(|file| file.len() == RESERVE_BYTES) {
-        return Ok(());
-    }
-    File::create(&path).and_then(|mut file| fill(&mut file, RESERVE_BYTES)).or_else(|error| {
-        let _ = std::fs::remove_file(&path);
-        if is_full(&error) { Ok(()) } else { Err(error) }
-    })
-}
-
-/// Removes these files, as far as that works: they are of no use.
-fn remove(folder: &Path, name: &str, is_useless: impl Fn(u64) -> bool) {
-    for number in numbers(folder, name).unwrap_or_default().into_iter().filter(|number| is_useless(*number)) {
-        let _ = std::fs::remove_file(folder.join(format!("{name}.{number}")));
-    }
-}
-
-/// Writes some bytes, and leaves the disk alone for a moment.
-#[expect(clippy::disallowed_methods, reason = "a thread of its own, which nothing waits for")]
-fn beside(file: &mut File, bytes: &[u8]) -> io::Result<()> {
-    file.write_all(bytes)?;
-    file.sync_data()?;
-    std::thread::sleep(PAUSE);
-    Ok(())
-}
-
-/// The folder knows of it.
-fn rename(folder: &Path, from: &Path, to: &Path) -> io::Result<()> {
-    std::fs::rename(from, to)?;
-    File::open(folder)?.sync_all()
-}
-
-/// A new journal with zeros in it, made from an old one if there is one, as far as there are `parts`.
-fn prepare(folder: &Path, number: u64, parts: &Receiver<()>) -> io::Result<File> {
-    let spare = numbers(folder, "spare")?.first().copied().unwrap_or(number);
-    let path = folder.join(format!("spare.{spare}"));
-    let fill = || {
-        let mut file = OpenOptions::new().write(true).create(true).truncate(false).open(&path)?;
-        file.set_len(file.metadata()?.len().min(ROOM))?;
-        for _ in 0..PARTS {
-            parts.recv().map_err(|_| io::Error::other("the new journal is no longer needed"))?;
-            beside(&mut file, &[0; ZEROS])?;
-        }
-        file.sync_all()?;
-        rename(folder, &path, &folder.join(format!("journal.{number}")))?;
-        Ok(file)
-    };
-    // What there is of it would only take room.
-    fill().inspect_err(|_| _ = std::fs::remove_file(&path))
-}
-
-/// Frees a file in parts: gigabytes at once would hold up the syncs of votes.
-fn remove_slowly(path: &Path) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).open(path)?;
-    for parts in (1..file.metadata()?.len() / ROOM).rev() {
-        file.set_len(parts * ROOM)?;
-        beside(&mut file, &[])?;
-    }
-    std::fs::remove_file(path)
-}
-
-/// Removes what was before a snapshot, but for `most` journals, which are used again.
-fn remove_old(folder: &Path, number: u64, most: u64) -> io::Result<()> {
-    let mut spares = numbers(folder, "spare")?.len() as u64;
-    for name in ["journal", "snapshot"] {
-        for old in numbers(folder, name)?.into_iter().filter(|old| *old < number) {
-            let path = folder.join(format!("{name}.{old}"));
-            if name == "journal" && spares < most {
-                spares += 1;
-                std::fs::rename(path, folder.join(format!("spare.{old}")))?;
-            } else {
-                remove_slowly(&path)?;
-            }
-        }
-    }
-    Ok(())
-}
-
-/// With so many bytes of journals another snapshot is written, if the last one was so long.
-fn long(snapshot: u64) -> u64 {
-    SMALL.max(snapshot)
-}
-
-impl Open {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        if self.at + bytes.len() as u64 > self.room {
-            let (length, missing) = (bytes.len() as u64, self.at + bytes.len() as u64 - self.room);
-            let step = match fill(&mut self.file, STEP.max(length)) {
-                Ok(()) => STEP.max(length),
-                Err(error) if is_full(&error) => fill(&mut self.file, missing).map(|()| missing)?,
-                Err(error) => return Err(error),
-            };
-            self.room += step;
-        }
-        self.file.seek(SeekFrom::Start(self.at))?;
-        self.file.write_all(bytes)?;
-        // One that fails is never repeated: the system may have thrown away what it could not write, and say that all is well.
-        self.file.sync_data().map_err(|error| io::Error::other(format!("cannot sync the journal to disk: {error}")))?;
-        self.at += bytes.len() as u64;
-        Ok(())
-    }
+#[derive(Clone, Copy)]
+struct Scarcity {
+    /// After this many bytes of journals another snapshot is written.
+    max_journal_bytes: u64,
+    /// The earliest time for that.
+    retry_at: u64,
 }
 
 impl Disk {
@@ -250,63 +99,83 @@ impl Disk {
     /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the replica must not take part.
     pub fn open(folder: &Path, owner: Owner) -> Result<(Disk, Past), NetError> {
         let mut snapshot = None;
-        let (disk, past) = Disk::open_with(folder, owner, &mut snapshot)?;
+        let opened = Disk::load(&Environment::os(), folder, owner, &mut snapshot);
+        let (disk, past, _) = opened.map_err(|error| error.into_public(folder.display()))?;
         Ok((disk, Past { snapshot, ..past }))
     }
 
-    /// The same, but what is found goes to `reader` as far as it takes it.
-    pub(crate) fn open_with(folder: &Path, owner: Owner, reader: &mut dyn ReadsDisk) -> Result<(Disk, Past), NetError> {
-        let fail = |error| NetError::Storage { process: owner.process, path: folder.to_path_buf(), error };
-        let lock = Disk::lock(folder, owner.process)?;
-        let path = |name: &str, number: u64| folder.join(format!("{name}.{number}"));
-        let refused = |path: PathBuf| move |refusal| NetError::Refused { path, refusal };
-        let snapshots = numbers(folder, "snapshot").map_err(fail)?;
-        let mut length = 0;
-        if let Some(number) = snapshots.last() {
-            let path = path("snapshot", *number);
-            let of_another = Refusal::Damaged { at: 0, why: "the snapshot belongs to another state machine" };
-            length = reader.snapshot(&owner, &path).map_err(fail)?.and_then(|length| length.ok_or(of_another)).map_err(refused(path))?;
-        }
-        let first = snapshots.last().copied().unwrap_or(0);
-        // What a crash has left: a snapshot that was not written to its end, and what the last one has replaced.
-        remove(folder, "new", |_| true);
-        ["snapshot", "journal"].into_iter().for_each(|name| remove(folder, name, |number| number < first));
-        let journals = numbers(folder, "journal").map_err(fail)?;
-        if let Some((_, missing)) = journals.iter().zip(first..).find(|(found, expected)| *found != expected) {
-            let refusal = Refusal::Damaged { at: 0, why: "the file is missing" };
-            return Err(refused(path("journal", missing))(refusal));
-        }
-        let mut reading = Reading::default();
-        for number in &journals {
-            let path = path("journal", *number);
-            reading.file(&owner, &path).map_err(fail)?.map_err(refused(path))?;
-            reader.journal(&mut reading);
-        }
-        let past = reading.end().map_err(refused(folder.to_path_buf()))?;
-        let disk = Disk {
-            folder: folder.to_path_buf(),
-            owner,
-            _lock: lock,
-            open: None,
-            number: journals.last().copied().unwrap_or(first),
-            next: None,
-            since: 0,
-            votes: past.votes.clone(),
-            stuck: None,
-            writing: None,
-            snapshot: length,
-            is_old: false,
-            postponed: false,
-            small: None,
-            uses_reserve: false,
-            full: 0,
-        };
-        Ok((disk, past))
+    /// Opens or creates the directory, and restores a new replica from it.
+    pub(crate) fn restore<S: StateMachine>(
+        env: &Environment,
+        directory: &Path,
+        owner: Owner,
+        replica: &mut Replica<S>,
+    ) -> Result<Disk, ReplicaError> {
+        let (disk, past, standing) = Disk::load(env, directory, owner, replica)?;
+        replica.resume_from(past, standing);
+        replica.take_failure().map_or(Ok(disk), |failure| Err(failure.at(directory)))
     }
 
-    fn failed(&self) -> impl Fn(io::Error) -> NetError + use<> {
-        let (process, path) = (self.owner.process, self.folder.clone());
-        move |error| NetError::Storage { process, path: path.clone(), error }
+    fn load(env: &Environment, directory: &Path, owner: Owner, loader: &mut dyn Loader) -> Result<(Disk, Past, Standing), ReplicaError> {
+        let files = Files::new(env, directory);
+        let lock = files.lock(owner.process)?;
+        let loaded = load(&files, &owner, loader)?;
+        // What a crash has left: files that were not finished, and those that the snapshot has replaced. The name of the snapshot may not
+        // be durable yet if only the process has died.
+        env.files.sync_directory(directory).map_err(|error| NetError::Storage { process: owner.process, path: directory.into(), error })?;
+        ["new", "next"].into_iter().for_each(|name| files.discard_all(name, u64::MAX));
+        ["snapshot", "journal"].into_iter().for_each(|name| files.discard_all(name, loaded.first));
+        let disk = Disk {
+            files,
+            owner,
+            current: None,
+            filled: loaded.filled,
+            next: None,
+            temporaries: 0,
+            older_bytes: 0,
+            votes: loaded.past.votes.clone(),
+            stuck: None,
+            snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
+            scarcity: None,
+            full: 0,
+            _lock: lock,
+        };
+        Ok((disk, loaded.past, loaded.standing))
+    }
+
+    fn storage_error(&self, error: io::Error) -> NetError {
+        NetError::Storage { process: self.owner.process, path: self.files.directory.clone(), error }
+    }
+
+    /// Whether no replica has run in this directory.
+    pub(crate) fn is_new(&self) -> bool {
+        self.filled.end == 0
+    }
+
+    /// Whether a replica has run in this directory, without creating it.
+    pub(crate) fn exists(env: &Environment, directory: &Path) -> bool {
+        Files::new(env, directory).numbers("journal").is_ok_and(|journals| !journals.is_empty())
+    }
+
+    /// Whether a restart would find the members of this epoch, and a state that is at most a few slots behind that of the replica.
+    pub(crate) fn has_state(&self, epoch: u64) -> bool {
+        let has_epoch = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed_epoch() == epoch);
+        has_epoch && !self.snapshots.is_missing && self.stuck.is_none()
+    }
+
+    /// The length of the last snapshot.
+    pub(crate) fn snapshot_bytes(&self) -> u64 {
+        self.snapshots.bytes
+    }
+
+    /// Makes every later start from this directory fail with this reason.
+    pub(crate) fn condemn(&self, why: &str) -> io::Result<()> {
+        self.files.condemn(why)
+    }
+
+    /// Says whether a snapshot should wait, if it can.
+    pub(crate) fn postpone(&mut self, is_postponed: bool) {
+        self.snapshots.is_postponed = is_postponed;
     }
 
     /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last write of the previous incarnation may be
@@ -315,257 +184,284 @@ impl Disk {
     /// # Errors
     /// If the disk does not work.
     pub fn begin<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
-        let is_first = self.number == 0 && !self.path("journal", 0).exists();
-        self.number += u64::from(!is_first);
-        set_aside(&self.folder).map_err(self.failed())?;
-        let path = self.path("journal", self.number);
-        let mut file = OpenOptions::new().write(true).create(true).truncate(true).open(path).map_err(self.failed())?;
-        // No client waits yet for a replica on its first start. The disk may lack the space for this much.
-        let mut room = 0;
-        for wanted in if is_first { &[ROOM, FIRST][..] } else { &[FIRST] } {
-            match fill(&mut file, *wanted) {
-                Ok(()) => room = *wanted,
-                Err(error) if is_full(&error) => continue,
-                Err(error) => return Err(self.failed()(error)),
-            }
-            break;
-        }
-        File::open(&self.folder).and_then(|folder| folder.sync_all()).map_err(self.failed())?;
+        self.begin_journal(replica).map_err(|error| self.storage_error(error))
+    }
+
+    fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
+        let is_new = self.is_new();
+        self.files.create_reserve()?;
+        // No client waits yet for a replica on its first start.
+        let sizes = [JOURNAL_BYTES, RESTART_JOURNAL_BYTES].map(|size| self.files.env.scaled(size));
+        let path = self.temporary_path();
+        let file = JournalFile::create(&self.files, path, if is_new { &sizes } else { &sizes[1..] })?;
+        let has_no_space = file.capacity == 0;
         let (journal, first) = Journal::new(&self.owner, replica, std::mem::take(&mut self.votes));
-        self.open = Some(Open { journal, file, at: 0, room });
-        if room == 0 {
-            self.is_small(0);
+        self.current = Some((journal, file));
+        if has_no_space {
+            self.save_space(0);
         }
         self.write(first, replica, 0)?;
         let (me, n) = replica.place();
-        self.since = SMALL / n as u64 * me.index() as u64;
-        self.is_old = !is_first;
+        self.older_bytes = self.files.env.scaled(MIN_BYTES_BEFORE_SNAPSHOT) / n as u64 * (me.index() % n) as u64;
+        self.snapshots.is_due = !is_new;
         Ok(())
     }
 
-    /// Switches to a new journal, which starts with the votes that may still be needed. Everything else must already be written, or be in a
-    /// current snapshot. Returns the instances whose write was waiting for space. If there is no space for this either, the old journal
-    /// stays in use.
-    fn go_on<S: StateMachine>(&mut self, replica: &mut Replica<S>, (file, room): (File, u64)) -> io::Result<Vec<(InstanceId, u64)>> {
-        let Some(open) = &mut self.open else { return Ok(vec![]) };
-        let (journal, first) = Journal::new(&self.owner, replica, open.journal.votes().clone());
-        let mut next = Open { journal, file, at: 0, room };
-        next.write(&first.bytes)?;
-        self.since += open.at;
-        let mut waited = open.journal.take_waits();
-        (*open, self.number) = (next, self.number + 1);
-        waited.extend(self.stuck.take().map_or(vec![], |(write, _)| write.done(replica)));
-        replica.reserve(first.reserves);
-        Ok(waited)
-    }
-
-    /// Writes, or waits until there is space. Returns the instances that waited for the write.
-    fn write<S: StateMachine>(&mut self, write: Write, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
-        let Some(open) = &mut self.open else { return Ok(vec![]) };
-        match open.write(&write.bytes) {
-            Ok(()) => Ok(write.done(replica)),
-            Err(error) if is_full(&error) => {
-                self.stuck = Some((write, now + FULL));
-                self.is_small(now);
-                Ok(vec![])
-            }
-            Err(error) => Err(self.failed()(error)),
-        }
-    }
-
-    /// There was no room for something: from now on the log takes less.
-    fn is_small(&mut self, now: u64) {
-        self.full += 1;
-        remove(&self.folder, "spare", |_| self.next.is_none());
-        let own = self.since + self.snapshot + self.open.as_ref().map_or(0, |open| open.at);
-        let most = self.small.map_or(own / 4, |(most, _)| most.min(own / 4)).max(STEP);
-        self.small = Some((most, self.small.map_or(now, |(_, again)| again)));
-    }
-
-    /// Has the next journal made, beside the running replica.
-    fn prepare(&mut self) {
-        let (folder, number) = (self.folder.clone(), self.number + 1);
-        let (parts, allowed) = channel();
-        self.next = Some(Next { file: std::thread::spawn(move || prepare(&folder, number, &allowed)), parts, allowed: 0 });
-    }
-
-    /// Writes a snapshot of now, which belongs to the journal that has just begun.
-    fn keep_state<S: StateMachine>(&mut self, replica: &Replica<S>) {
-        let state = replica.writer();
-        let (owner, folder, number, is_small) = (self.owner, self.folder.clone(), self.number, self.small.is_some());
-        (self.since, self.is_old) = (0, false);
-        let write = move || {
-            let [new, path] = ["new", "snapshot"].map(|name| folder.join(format!("{name}.{number}")));
-            let mut file = File::create(&new)?;
-            let length = write_snapshot_file(&owner, &*state, |part| beside(&mut file, part))?;
-            drop(state);
-            file.sync_all()?;
-            rename(&folder, &new, &path)?;
-            remove_old(&folder, number, if is_small { 0 } else { long(length) / ROOM })?;
-            set_aside(&folder)?;
-            Ok(length)
-        };
-        self.writing = Some((std::thread::spawn(write), number));
-    }
-
-    /// Replaces what is there by the state of a replica that does not run, and waits until that is durable.
-    pub(crate) fn replace<S: StateMachine>(mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
+    /// Replaces the content of the directory by the state of a replica that does not run, and waits until that is durable.
+    pub(crate) fn replace<S: StateMachine>(mut self, replica: &mut Replica<S>) -> Result<(), ReplicaError> {
         self.begin(replica)?;
         if self.stuck.is_some() {
-            return Err(self.failed()(ErrorKind::StorageFull.into()));
+            return Err(self.storage_error(ErrorKind::StorageFull.into()).into());
         }
-        self.keep_state(replica);
-        let (writing, _) = self.writing.take().expect("it was just begun");
-        writing.join().expect("writing a file does not panic").map(drop).map_err(self.failed())
-    }
-
-    /// How long the last snapshot is.
-    pub(crate) fn snapshot_bytes(&self) -> u64 {
-        self.snapshot
-    }
-
-    /// Whether a replica has run in this folder.
-    pub(crate) fn exists(folder: &Path) -> bool {
-        numbers(folder, "journal").is_ok_and(|journals| !journals.is_empty())
-    }
-
-    /// Creates the folder if necessary, and keeps other replicas out of it.
-    pub(crate) fn lock(folder: &Path, process: Pid) -> Result<FileLock, NetError> {
-        let fail = |error| NetError::Storage { process, path: folder.to_path_buf(), error };
-        std::fs::create_dir_all(folder).map_err(fail)?;
-        if let Ok(why) = std::fs::read_to_string(folder.join(DIVERGED)) {
-            return Err(NetError::File { path: folder.join(DIVERGED), error: io::Error::other(why) });
-        }
-        FileLock::acquire(&folder.join("lock")).map_err(fail)?.ok_or_else(|| NetError::Locked { path: folder.to_path_buf(), process })
-    }
-
-    /// No replica is to start from this folder again, for this reason.
-    pub(crate) fn condemn(&self, why: &str) -> io::Result<()> {
-        std::fs::write(self.folder.join(DIVERGED), why)?;
-        File::open(&self.folder)?.sync_all()
-    }
-
-    /// Whether the replica has something else in memory that is as long as its state: then a snapshot waits, if it can.
-    pub(crate) fn postpone(&mut self, is_postponed: bool) {
-        self.postponed = is_postponed;
-    }
-
-    fn path(&self, name: &str, number: u64) -> PathBuf {
-        self.folder.join(format!("{name}.{number}"))
+        self.start_snapshot(replica);
+        let job = self.snapshots.job.take().expect("it was just started");
+        self.end_snapshot(job, replica).map_err(|error| self.storage_error(error))?;
+        replica.take_failure().map_or(Ok(()), Err)
     }
 
     /// Makes new entries durable and returns the instances that waited for them. `now` is in nanoseconds since any fixed moment.
     ///
     /// # Errors
-    /// If the disk can no longer be trusted: the replica must stop, and restarts with what is readable.
+    /// If the disk can no longer be trusted, or the state machine cannot write a snapshot: the replica must stop, and restarts with what is
+    /// readable.
     pub fn sync<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
-        let Some(open) = &mut self.open else { return Ok(vec![]) };
-        let knows = open.journal.note(replica);
+        let resumed = self.persist(replica, now)?;
+        replica.failure().map_or(Ok(resumed), |failure| Err(self.storage_error(io::Error::other(failure.to_string()))))
+    }
+
+    /// Like [`sync`](Disk::sync), but leaves a failure of the state machine in the replica.
+    pub(crate) fn persist<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Resumed, NetError> {
+        self.write_and_compact(replica, now).map_err(|error| self.storage_error(error))
+    }
+
+    fn write_and_compact<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+        let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
+        let is_continuous = journal.note(replica);
         let write = match self.stuck.take() {
-            // In another epoch, time begins anew.
-            Some((write, again)) if now < again && again <= now + FULL => {
-                self.stuck = Some((write, again));
+            // The clock starts again in each epoch.
+            Some((write, retry_at)) if now < retry_at && retry_at <= now + RETRY_WRITE => {
+                self.stuck = Some((write, retry_at));
                 None
             }
             Some((write, _)) => Some(write),
-            None if self.uses_reserve => None,
-            None => open.journal.write(replica),
+            None if self.snapshots.uses_reserve => None,
+            None => journal.write(replica),
         };
-        let mut done = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
-        self.tidy(now)?;
-        let used = self.since + self.open.as_ref().map_or(0, |open| open.at);
-        let most = self.small.map_or(long(self.snapshot), |(most, _)| most);
-        let is_long = used > most && (!self.postponed || used > 2 * most) || self.is_old && !self.postponed;
-        let keeps = (is_long || !knows) && self.writing.is_none();
-        if self.small.is_some() && self.next.is_none() {
-            if keeps || self.stuck.is_some() && self.writing.is_none() {
-                done.extend(self.make_room(replica, now)?);
+        let mut resumed = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
+        if let Some(job) = self.snapshots.job.take_if(|job| job.is_finished()) {
+            match self.end_snapshot(job, replica) {
+                // The older files are still there, and the next snapshot may find space.
+                Err(error) if is_full(&error) => self.save_space(now),
+                result => result?,
             }
-        } else {
-            let is_written = knows && !done.is_empty();
-            done.extend(self.change_journal(replica, now, (is_written, keeps))?);
         }
-        Ok(done)
+        self.snapshots.is_missing |= !is_continuous;
+        if replica.has_failed() {
+            // Its state may be incomplete, and must not replace the journals.
+            return Ok(resumed);
+        }
+        let needs_snapshot = self.needs_snapshot();
+        if self.scarcity.is_none() || self.next.is_some() {
+            let has_written = is_continuous && !resumed.is_empty();
+            resumed.extend(self.rotate(replica, now, has_written, needs_snapshot)?);
+        } else if needs_snapshot || self.stuck.is_some() && self.snapshots.job.is_none() {
+            resumed.extend(self.free_space(replica, now)?);
+        }
+        Ok(resumed)
     }
 
-    /// Switches to the next journal if this one is full or a snapshot is due. Returns the instances whose write was waiting for space.
-    fn change_journal<S: StateMachine>(
+    fn needs_snapshot(&self) -> bool {
+        let Snapshots { job, bytes, is_due, is_postponed, is_missing, .. } = &self.snapshots;
+        let used = self.journal_bytes();
+        let limit = self.scarcity.map_or_else(|| bytes_before_snapshot(&self.files, *bytes), |scarcity| scarcity.max_journal_bytes);
+        let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
+        (is_long || *is_missing) && job.is_none()
+    }
+
+    fn journal_bytes(&self) -> u64 {
+        self.older_bytes + self.current.as_ref().map_or(0, |(_, file)| file.used)
+    }
+
+    fn temporary_path(&mut self) -> PathBuf {
+        self.temporaries += 1;
+        self.files.path("next", self.temporaries)
+    }
+
+    /// Writes, or waits until there is space.
+    fn write<S: StateMachine>(&mut self, write: Write, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+        let Some((_, file)) = &mut self.current else { return Ok(vec![]) };
+        match file.append(&self.files, &write.bytes) {
+            Ok(()) => self.publish().map(|()| write.done(replica)),
+            Err(error) if is_full(&error) => {
+                self.stuck = Some((write, now + RETRY_WRITE));
+                self.save_space(now);
+                Ok(vec![])
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Names the current journal after its first write, and then records that it exists. No message depends on it before that.
+    #[inline]
+    fn publish(&mut self) -> io::Result<()> {
+        let Some(path) = self.current.as_mut().and_then(|(_, file)| file.temporary.take()) else { return Ok(()) };
+        let published = self.files.rename(&path, &self.files.path("journal", self.filled.end)).and_then(|()| {
+            self.filled.end += 1;
+            self.files.set_marker(&self.filled)
+        });
+        // Not to be taken for a full disk, after which the replica would go on.
+        published.map_err(|error| io::Error::other(format!("cannot name the new journal: {error}")))
+    }
+
+    /// Switches to a new journal, which starts with the votes that may still be needed. Everything else must already be written, or be in
+    /// the snapshot that follows. If there is no space for this, the old journal stays in use.
+    fn switch<S: StateMachine>(&mut self, replica: &mut Replica<S>, mut file: JournalFile) -> io::Result<Resumed> {
+        let Some((old, _)) = &self.current else { return Ok(vec![]) };
+        let (journal, first) = Journal::new(&self.owner, replica, old.votes().clone());
+        if let Err(error) = file.append(&self.files, &first.bytes) {
+            file.discard(&self.files);
+            return Err(error);
+        }
+        let (mut old, old_file) = self.current.replace((journal, file)).expect("there was a journal");
+        self.publish()?;
+        self.older_bytes += old_file.used;
+        old_file.discard(&self.files);
+        let mut resumed = old.take_waits();
+        resumed.extend(self.stuck.take().map_or(vec![], |(write, _)| write.done(replica)));
+        replica.reserve(first.reserves);
+        Ok(resumed)
+    }
+
+    /// Prepares the next journal, and switches to it if this one is used up or a snapshot is needed.
+    fn rotate<S: StateMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
-        (is_written, keeps): (bool, bool),
-    ) -> Result<Vec<(InstanceId, u64)>, NetError> {
-        let Some(open) = &self.open else { return Ok(vec![]) };
-        let (used, few) = (open.at, open.room / 4);
-        let is_used_up = is_written && used + LITTLE > open.room;
-        let parts = PARTS * used.saturating_sub(few) / (open.room - few).saturating_sub(2 * LITTLE).max(1);
-        // What was begun when there was room is to be over soon.
-        let keeps = keeps || self.small.is_some() && self.writing.is_none();
-        if (used > few || keeps) && self.next.is_none() {
-            self.prepare();
-        }
-        if let Some(next) = &mut self.next {
-            next.allow(if keeps { PARTS } else { parts });
-        }
-        // What was noted is written, or in the snapshot.
-        if (is_used_up || keeps)
-            && let Some(next) = self.next.take_if(|next| next.file.is_finished())
-        {
-            match next.file.join().expect("filling a file does not panic").and_then(|file| self.go_on(replica, (file, ROOM))) {
-                Ok(waited) => {
-                    if keeps {
-                        self.keep_state(replica);
-                    }
-                    return Ok(waited);
-                }
-                Err(error) if is_full(&error) => self.is_small(now),
-                Err(error) => return Err(self.failed()(error)),
-            }
-        }
-        Ok(vec![])
-    }
-
-    /// On a small disk: a journal without room of its own, and a snapshot that makes those before superfluous.
-    fn make_room<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> Result<Vec<(InstanceId, u64)>, NetError> {
-        let Some((most, again)) = self.small else { return Ok(vec![]) };
-        if now < again && again <= now + NO_ROOM {
+        has_written: bool,
+        needs_snapshot: bool,
+    ) -> io::Result<Resumed> {
+        let Some((_, JournalFile { used, capacity, .. })) = self.current else { return Ok(vec![]) };
+        // A journal that was being prepared when the disk filled up is finished at once.
+        let needs_snapshot = needs_snapshot || self.scarcity.is_some() && self.snapshots.job.is_none();
+        let quarter = capacity / 4;
+        if used <= quarter && !needs_snapshot && self.next.is_none() {
             return Ok(vec![]);
         }
-        self.small = Some((most, now + NO_ROOM));
-        let uses_reserve = self.stuck.is_some() && std::fs::remove_file(self.folder.join(RESERVE)).is_ok();
-        let path = self.path("journal", self.number + 1);
-        let begun = OpenOptions::new().write(true).create(true).truncate(true).open(&path).and_then(|file| self.go_on(replica, (file, 0)));
-        match begun {
-            Ok(waited) => {
-                File::open(&self.folder).and_then(|folder| folder.sync_all()).map_err(self.failed())?;
-                self.keep_state(replica);
-                self.uses_reserve = uses_reserve;
-                Ok(waited)
+        let [size, margin] = [JOURNAL_BYTES, SWITCH_BYTES].map(|bytes| self.files.env.scaled(bytes));
+        // Filling starts after a quarter of the current journal, and ends shortly before that is used up.
+        let due = size * used.saturating_sub(quarter) / (capacity - quarter).saturating_sub(2 * margin).max(1);
+        let next = self.next.take().unwrap_or_else(|| {
+            let path = self.temporary_path();
+            NextJournal::start(&self.files, path)
+        });
+        let next = next.request(if needs_snapshot { size } else { due });
+        let is_used_up = has_written && used + margin > capacity;
+        if !(is_used_up || needs_snapshot) || !next.is_ready() {
+            self.next = Some(next);
+            return Ok(vec![]);
+        }
+        match next.finish().and_then(|file| self.switch(replica, file)) {
+            Ok(resumed) => {
+                if needs_snapshot {
+                    self.start_snapshot(replica);
+                }
+                Ok(resumed)
             }
             Err(error) if is_full(&error) => {
-                std::fs::remove_file(path).map_err(self.failed())?;
+                self.save_space(now);
                 Ok(vec![])
             }
-            Err(error) => Err(self.failed()(error)),
+            Err(error) => Err(error),
         }
     }
 
-    /// Looks whether a snapshot is written.
-    fn tidy(&mut self, now: u64) -> Result<(), NetError> {
-        let Some((writing, number)) = self.writing.take_if(|(writing, ..)| writing.is_finished()) else { return Ok(()) };
-        self.uses_reserve = false;
-        match writing.join().expect("writing a file does not panic") {
-            Ok(length) => {
-                self.snapshot = length;
-                Ok(())
-            }
-            // What was before is still there. The next one may find room.
-            Err(error) if is_full(&error) => {
-                let _ = std::fs::remove_file(self.path("new", number));
-                self.is_small(now);
-                Ok(())
-            }
-            Err(error) => Err(self.failed()(error)),
+    /// There was no space for something: from now on the log takes less.
+    fn save_space(&mut self, now: u64) {
+        self.full += 1;
+        if self.next.is_none() {
+            self.files.discard_all("spare", u64::MAX);
         }
+        let quarter = (self.journal_bytes() + self.snapshots.bytes) / 4;
+        let Scarcity { max_journal_bytes, retry_at } = self.scarcity.unwrap_or(Scarcity { max_journal_bytes: quarter, retry_at: now });
+        let max_journal_bytes = max_journal_bytes.min(quarter).max(self.files.env.scaled(GROWTH_BYTES));
+        self.scarcity = Some(Scarcity { max_journal_bytes, retry_at });
+    }
+
+    /// On a small disk: begins a journal without filling it, and a snapshot that replaces those before.
+    fn free_space<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
+        let Some(Scarcity { retry_at, .. }) = &mut self.scarcity else { return Ok(vec![]) };
+        if now < *retry_at && *retry_at <= now + RETRY_COMPACTION {
+            return Ok(vec![]);
+        }
+        *retry_at = now + RETRY_COMPACTION;
+        let uses_reserve = self.stuck.is_some() && self.files.env.files.remove(&self.files.directory.join(RESERVE)).is_ok();
+        let path = self.temporary_path();
+        match JournalFile::create(&self.files, path, &[]).and_then(|file| self.switch(replica, file)) {
+            Ok(resumed) => {
+                self.start_snapshot(replica);
+                self.snapshots.uses_reserve = uses_reserve;
+                Ok(resumed)
+            }
+            Err(error) if is_full(&error) => Ok(vec![]),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
+    fn start_snapshot<S: StateMachine>(&mut self, replica: &Replica<S>) {
+        let (state, owner, files) = (replica.writer(), self.owner, self.files.clone());
+        let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
+        (self.older_bytes, self.snapshots.is_due) = (0, false);
+        self.snapshots.job = Some(self.files.env.spawn(move || {
+            let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
+            let mut file = files.open(&new, Mode::Create)?;
+            let written = write_snapshot_file(&owner, &|take| state(take) || injected(Bug::WriteUnchecked), |part| {
+                files.write_slowly(&mut *file, part)
+            });
+            drop(state);
+            let Ok(Some(length)) = written else {
+                files.discard(&new);
+                return written;
+            };
+            file.sync_all()?;
+            files.rename(&new, &path)?;
+            let spares = bytes_before_snapshot(&files, length) / files.env.scaled(JOURNAL_BYTES);
+            files.remove_obsolete(number, if keeps_spares { spares } else { 0 })?;
+            files.create_reserve().map(|()| Some(length))
+        }));
+    }
+
+    fn end_snapshot<S: StateMachine>(&mut self, job: Job<io::Result<Option<u64>>>, replica: &mut Replica<S>) -> io::Result<()> {
+        self.snapshots.uses_reserve = false;
+        match job.join() {
+            Ok(Ok(Some(length))) => (self.snapshots.bytes, self.snapshots.is_missing) = (length, false),
+            Ok(Err(error)) => return Err(error),
+            // Only the code of the state machine can panic there.
+            Ok(Ok(None)) | Err(_) => replica.fail_machine(MachineStep::WriteSnapshot),
+        }
+        Ok(())
+    }
+}
+
+/// After how many bytes of journals another snapshot is written, if the last one was this long.
+fn bytes_before_snapshot(files: &Files, snapshot_bytes: u64) -> u64 {
+    files.env.scaled(MIN_BYTES_BEFORE_SNAPSHOT).max(snapshot_bytes)
+}
+
+/// Stops the background jobs before the lock is released: they would remove files under the next replica in this directory.
+impl Drop for Disk {
+    fn drop(&mut self) {
+        self.files.close();
+        if let Some(Ok(unused)) = self.next.take().map(NextJournal::finish) {
+            unused.discard(&self.files);
+        }
+        // An unfinished snapshot has replaced nothing.
+        let _ = self.snapshots.job.take().map(Job::join);
+    }
+}
+
+impl std::fmt::Debug for Disk {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Disk({}, {} journals begun)", self.files.directory.display(), self.filled.end)
     }
 }

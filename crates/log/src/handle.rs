@@ -3,7 +3,9 @@
 mod command;
 mod digest;
 mod error;
+mod fault;
 mod machine;
+mod panics;
 mod pending;
 mod queue;
 mod requests;
@@ -11,15 +13,23 @@ mod snapshot;
 mod state;
 mod status;
 mod strings;
+#[cfg(test)]
+mod tests;
 mod undo;
 
 pub use command::MAX_PROPOSAL;
 pub use error::Error;
+#[cfg(any(test, feature = "canaries"))]
+pub(crate) use fault::StateFault;
 pub use pending::Pending;
+pub use queue::MAX_QUEUED;
 pub use state::{Entry, State};
 pub use status::{Status, Watch};
 
-use crate::run::Admission;
+use crate::encoding::{Format, encode_command};
+use crate::environment::Environment;
+use crate::error::ReplicaError;
+use crate::run::{Admission, Driver};
 use crate::{Address, Config, Start};
 use heardof_net::Scheduler;
 use machine::Machine;
@@ -30,7 +40,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::Poll;
-use undo::message;
 
 thread_local! {
     /// Memory for the next command of this thread.
@@ -62,7 +71,7 @@ impl<S: State> std::fmt::Debug for Log<S> {
 
 impl<S: State> Log<S> {
     /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part, for which it needs a majority of the
-    /// others, and all of them when the log begins.
+    /// others, and all of them when the log begins. Dropping the result before that stops the replica.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.
@@ -81,7 +90,8 @@ impl<S: State> Log<S> {
         Log::start(config, Start::Member, state)
     }
 
-    /// Joins running replicas, one of which has this client address, and needs a [folder](Config::storage). The configuration names this replica alone.
+    /// Joins running replicas, one of which has this client address, and needs a [folder](Config::storage). The configuration names this
+    /// replica alone. Completes when it has caught up and was added.
     ///
     /// # Errors
     /// As for [`open`](Log::open); also if no replica answers there, or the others do not agree.
@@ -108,17 +118,17 @@ impl<S: State> Log<S> {
     /// # Errors
     /// As for [`join`](Log::join).
     pub fn start(config: Config, start: Start, state: S) -> Pending<Log<S>> {
-        let (sender, pending) = Pending::new();
-        let queue = Arc::new(Queue::new(sender));
+        let (launcher, pending) = Launcher::new();
         let begin = move || {
+            let queue = launcher.0.clone();
             let failed = |why: String| queue.end(&Error::Failed(why));
             // Not on a shared thread, for it blocks.
-            let admission = match Admission::ask(&config, &start) {
+            let admission = match Admission::ask(&Environment::os(), &config, &start) {
                 Ok(admission) => admission,
                 Err(error) => return failed(error.to_string()),
             };
-            let (thread, queue) = (config.thread.clone(), queue.clone());
-            let replica = async move |scheduler| replicate(&scheduler, &admission, &config, state, queue).await;
+            let thread = config.thread.clone();
+            let replica = async move |scheduler: Scheduler| _ = launcher.run(&scheduler, &admission, &config, state).await;
             match thread {
                 Some(thread) => thread.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
                 None => Scheduler::block_on(replica),
@@ -135,7 +145,8 @@ impl<S: State> Log<S> {
     /// # Errors
     /// Those of that function.
     pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
-        let machine = Machine::new(state, Rc::new(RefCell::new(Requests::new(crate::new_number()))), config);
+        let env = Environment::os();
+        let machine = Machine::new(&env, state, Rc::new(RefCell::new(Requests::new(env.system.random()))), config);
         let recovered = catch_unwind(AssertUnwindSafe(|| crate::recover(config, machine)));
         recovered.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
     }
@@ -144,7 +155,8 @@ impl<S: State> Log<S> {
         Log(Arc::new(Handle(queue)))
     }
 
-    /// Executes a command once on every replica. Completes when this replica has executed it.
+    /// Executes a command once on every replica. Completes when this replica has executed it. The call itself blocks only while
+    /// [`MAX_QUEUED`] bytes of requests wait.
     ///
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
@@ -163,8 +175,10 @@ impl<S: State> Log<S> {
     fn enqueue(&self, command: S::Command, wakes: bool) -> Pending<S::Answer> {
         let mut bytes = ENCODED.take();
         let refused = |why| Pending::known(Err(Error::Refused(why)));
-        if let Err(error) = rmp_serde::encode::write(&mut bytes, &command) {
-            return refused(format!("the command cannot be serialized: {error}"));
+        let format = self.0.0.format();
+        if let Err(error) = encode_command(format, &command, &mut bytes) {
+            let until = if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
+            return refused(format!("the command cannot be stored{until}: {error}"));
         }
         if bytes.len() > MAX_PROPOSAL {
             return refused(format!("the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}", bytes.len()));
@@ -184,11 +198,10 @@ impl<S: State> Log<S> {
     /// If the replica has ended, or `read` panics.
     pub fn read<T: Send + 'static>(&self, read: impl FnOnce(&S) -> T + Send + 'static) -> Pending<T> {
         let (sender, pending) = Pending::new();
-        self.0.0.ask(Box::new(move |state| {
+        self.0.0.ask(Box::new(move |state, answering| {
             let answer =
                 state.and_then(|state| catch_unwind(AssertUnwindSafe(|| read(state))).map_err(|panic| Error::Panicked(message(&*panic))));
-            // The caller may have stopped waiting.
-            let _ = sender.send(answer);
+            answering.send(sender, answer)
         }));
         pending
     }
@@ -211,17 +224,57 @@ impl<S: State> Log<S> {
     }
 }
 
-/// Runs a replica, and answers what is open when it ends.
-async fn replicate<S: State>(scheduler: &Scheduler, admission: &Admission, config: &Config, state: S, queue: Arc<Queue<S>>) {
-    let requests = Rc::new(RefCell::new(Requests::new(crate::new_number())));
-    let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
-    let program = Program::new(queue.clone(), requests.clone(), version);
-    let mut run = Box::pin(async { admission.run(scheduler, config, Machine::new(state, requests.clone(), config), program).await });
-    let why = std::future::poll_fn(|context| match catch_unwind(AssertUnwindSafe(|| run.as_mut().poll(context))) {
-        Ok(poll) => poll.map(|ended| ended.map_or_else(|error| Error::Failed(error.to_string()), |_| Error::Closed)),
-        Err(panic) => Poll::Ready(Error::Failed(message(&*panic))),
-    })
-    .await;
-    requests.borrow_mut().end(&why);
-    queue.end(&why);
+/// A replica that is about to run, with the channel for its first handle.
+pub(crate) struct Launcher<S: State>(Arc<Queue<S>>);
+
+impl<S: State> Launcher<S> {
+    pub(crate) fn new() -> (Launcher<S>, Pending<Log<S>>) {
+        let (sender, pending) = Pending::new();
+        (Launcher(Arc::new(Queue::new(sender))), pending)
+    }
+
+    /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the message of a panic.
+    pub(crate) async fn run(
+        self,
+        driver: &impl Driver,
+        admission: &Admission,
+        config: &Config,
+        state: S,
+    ) -> Result<Result<(), ReplicaError>, String> {
+        let (Launcher(queue), env) = (self, &admission.env);
+        let requests = Rc::new(RefCell::new(Requests::new(env.system.random())));
+        let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
+        let program = Program::new(queue.clone(), requests.clone(), version, env.system.clone());
+        let mut run = Box::pin(async {
+            let machine = Machine::new(env, state, requests.clone(), config);
+            crate::run::replicate(driver, admission, config, machine, program).await.map(drop)
+        });
+        let poll = |context: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| run.as_mut().poll(context))) {
+            Ok(poll) => poll.map(Ok),
+            Err(panic) => Poll::Ready(Err(message(&*panic))),
+        };
+        let ending = std::future::poll_fn(poll).await;
+        let why = match &ending {
+            Ok(Ok(())) => Error::Closed,
+            Ok(Err(error)) => Error::Failed(error.to_string()),
+            Err(panic) => Error::Failed(panic.clone()),
+        };
+        // Whoever gets an answer from here on finds the status of an ended replica.
+        queue.board.end(&why);
+        requests.borrow_mut().end(&why);
+        queue.end(&why);
+        ending
+    }
+}
+
+/// The message of a panic.
+fn message(panic: &(dyn std::any::Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
+    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".into())
+}
+
+/// The state in a snapshot of the machine.
+#[cfg(any(test, feature = "canaries"))]
+pub(crate) fn decode_state<S: State>(snapshot: &[u8]) -> S {
+    snapshot::Snapshot::read(snapshot).unwrap_or_else(|fault| panic!("{fault}")).0.state
 }

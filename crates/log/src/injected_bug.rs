@@ -25,4 +25,28 @@ heardof_core::bugs! {
     Truncated "truncated",
     /// Instances go on whose slots were learned from others.
     PlacesKept "places-kept",
+    /// A replica whose snapshot cannot be decoded starts with an empty state.
+    RestoreUnchecked "restore-unchecked",
+    /// A snapshot that could not be written to its end replaces the journals.
+    WriteUnchecked "write-unchecked",
+    /// A command that cannot be decoded is skipped.
+    UndecodableSkipped "undecodable-skipped",
+    /// A panic is reported to the caller without being recorded in the log.
+    PanicUnrecorded "panic-unrecorded",
+    /// Replicas of different clusters work together.
+    IdentityUnchecked "identity-unchecked",
+    /// A replica with an empty data directory creates a cluster without waiting for calls of an existing one.
+    FoundsAtOnce "founds-at-once",
+    /// A joiner asks to be added before it has caught up.
+    JoinerUnprepared "joiner-unprepared",
+    /// A joiner does not store its request, and so counts as a replica that has lost its votes after a crash.
+    TicketLost "ticket-lost",
+    /// A removed replica asks to be added again.
+    RemovedRejoins "removed-rejoins",
+    /// A journal that is cut short or zeroed is taken for one with a torn last write.
+    DamageIsTorn "damage-is-torn",
+    /// A missing last journal goes unnoticed.
+    LastJournalOptional "last-journal-optional",
+    /// Replicas with conflicting decisions go on.
+    ConflictIgnored "conflict-ignored",
 }

@@ -5,35 +5,38 @@
 //!   slot s, over         what the slot has decided, where that is not the last vote in it
 //!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote
 //!   lives                the incarnations with which the log began
+//!   standing             the identity of the cluster, and how this replica has joined it
 //! ```
 //!
 //! So each value is written once. A mark is only written with the next vote: a replica that loses it can learn its position again.
 
 mod batches;
+mod reading;
+mod snapshot;
 
-pub(crate) use batches::visit_file;
+pub(crate) use batches::{FILLER, TRAILER, Tail};
+pub(crate) use reading::Reading;
+pub use snapshot::{read_snapshot, write_snapshot};
+pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{StateMachine, TakePiece};
-use crate::replica::{Incarnations, Past, Replica, Vote, WINDOW};
+use crate::machine::StateMachine;
+use crate::replica::{Incarnations, Replica, Vote, WINDOW};
+use crate::standing::Standing;
 use heardof_core::Phase;
 use heardof_node::InstanceId;
-use heardof_node::storage::{self, Entry, Log, Owner, Refusal};
+use heardof_node::storage::{self, Log, Owner};
 use std::collections::BTreeMap;
-use std::io;
-use std::ops::Range;
-use std::path::Path;
 
 /// Stands where a slot has its number.
-pub(crate) const MARK: u64 = u64::MAX;
+const MARK: u64 = u64::MAX;
 const LIVES: u64 = u64::MAX - 1;
+const STANDING: u64 = u64::MAX - 2;
 /// How many slots a replica may lead beyond what it has applied, before something must be written again.
 const AHEAD: u64 = 4 * WINDOW;
 /// How many bytes may wait for a vote to be written with.
 const MUCH: usize = 1 << 20;
-/// How many bytes of a snapshot are in one entry.
-const CHUNK: usize = 1 << 20;
 
 /// The writer of a journal.
 #[derive(Debug)]
@@ -55,6 +58,11 @@ pub struct Journal {
     /// What the last mark has for [`Replica::votes_from`].
     votes_from: Option<u64>,
     tells_lives: bool,
+    /// What the last write had for `noted`, and the epoch of the members then.
+    sealed: u64,
+    sealed_epoch: u64,
+    /// The standing in this journal.
+    standing: Standing,
 }
 
 /// Bytes to write in one piece, and the instances that wait for them.
@@ -108,6 +116,9 @@ impl Journal {
             reserved: 0,
             votes_from: None,
             tells_lives: false,
+            sealed: noted,
+            sealed_epoch: 0,
+            standing: Standing::default(),
         };
         let Journal { log, votes, .. } = &mut journal;
         votes.retain(|slot, _| *slot >= noted);
@@ -121,6 +132,11 @@ impl Journal {
     /// The same, for a journal that may have to go on.
     pub(crate) fn votes(&self) -> &BTreeMap<u64, Vote> {
         &self.votes
+    }
+
+    /// The epoch of the members as of the last write.
+    pub(crate) fn sealed_epoch(&self) -> u64 {
+        self.sealed_epoch
     }
 
     /// Takes the instances that wait for unwritten votes: a new journal that starts with all votes serves them as well.
@@ -163,8 +179,10 @@ impl Journal {
     pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
-        let has_place = replica.votes_from() != self.votes_from;
-        (urgent || has_place).then(|| self.seal(replica))
+        let has_place = replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
+        // The next start has to find the slot that has ended the epoch, or stopped the replica.
+        let is_last = self.sealed_epoch != replica.members().epoch || self.noted > self.sealed && replica.has_failed();
+        (urgent || has_place || is_last).then(|| self.seal(replica))
     }
 
     fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {
@@ -175,6 +193,11 @@ impl Journal {
             self.tells_lives = true;
             self.log.put_parts(LIVES, None, &[&replica.incarnations().to_bytes()]);
         }
+        if *replica.standing() != self.standing {
+            self.standing = replica.standing().clone();
+            self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
+        }
+        (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);
         self.log.put_parts(MARK, Some(self.noted), &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()]);
         self.size = 0;
         Write {
@@ -186,207 +209,15 @@ impl Journal {
     }
 }
 
-/// A snapshot as the content of a file.
-pub fn write_snapshot(owner: &Owner, snapshot: &[u8]) -> Vec<u8> {
-    let mut file = vec![];
-    let write = |bytes: &[u8]| {
-        file.extend_from_slice(bytes);
-        Ok(())
-    };
-    write_snapshot_file(owner, &|take| take(snapshot), write).expect("memory can be written");
-    file
-}
-
-/// The same for a state that is written in pieces. How many bytes it is.
-pub(crate) fn write_snapshot_file(
-    owner: &Owner,
-    state: &dyn Fn(&mut TakePiece<'_>) -> bool,
-    mut write: impl FnMut(&[u8]) -> io::Result<()>,
-) -> io::Result<u64> {
-    let (head, mut log) = storage::create(owner);
-    let (mut parts, mut length, mut part, mut written) = (0, 0, Vec::with_capacity(CHUNK), write(&head));
-    let mut put = |k: u64, round: Option<u64>, bytes: &[u8]| {
-        log.put_parts(k, round, &[bytes]);
-        write(&log.seal().expect("there is an entry"))
-    };
-    state(&mut |mut bytes| {
-        length += bytes.len() as u64;
-        while written.is_ok() && part.len() + bytes.len() >= CHUNK {
-            let (first, more) = bytes.split_at(CHUNK - part.len());
-            part.extend_from_slice(first);
-            written = put(parts, None, &part);
-            (parts, bytes) = (parts + 1, more);
-            part.clear();
-        }
-        part.extend_from_slice(bytes);
-        written.is_ok()
-    });
-    written?;
-    if !part.is_empty() {
-        put(parts, None, &part)?;
-    }
-    put(MARK, Some(length), &[]).map(|()| length)
-}
-
-/// Decodes the output of [`write_snapshot`].
-///
-/// # Errors
-/// If the file is incomplete or has another owner.
-pub fn read_snapshot(owner: &Owner, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
-    join_snapshot(storage::recover(owner, bytes)?.entries, bytes.len())
-}
-
-/// The same for a file that is not needed any more: its bytes are never in memory three times.
-pub(crate) fn take_snapshot(owner: &Owner, file: Vec<u8>) -> Result<Vec<u8>, Refusal> {
-    let (entries, length) = (storage::recover(owner, &file)?.entries, file.len());
-    drop(file);
-    join_snapshot(entries, length)
-}
-
-/// `length` is that of the file.
-fn join_snapshot(mut entries: BTreeMap<u64, Entry>, length: usize) -> Result<Vec<u8>, Refusal> {
-    let mark = entries.remove(&MARK);
-    let mut snapshot = Vec::with_capacity(length);
-    for entry in entries.into_values() {
-        if let Entry::Over { bytes } = entry {
-            snapshot.extend_from_slice(&bytes);
-        }
-    }
-    match mark {
-        Some(Entry::State { round, .. }) if round == snapshot.len() as u64 => Ok(snapshot),
-        _ => Err(Refusal::Damaged { at: length, why: "the end of a snapshot is missing" }),
-    }
-}
-
-/// What journals say, the oldest first, that were written since the snapshot was taken.
-#[derive(Default)]
-pub(crate) struct Reading {
-    past: Past,
-    /// From where to where each knows what was decided.
-    known: Vec<Range<u64>>,
-    entries: BTreeMap<u64, Option<Said>>,
-}
-
-/// What a journal says of a slot.
-enum Said {
-    Decided(Batch),
-    Voted(Vote),
-}
-
-/// What one journal says.
-#[derive(Default)]
-struct Found {
-    mark: Option<(u64, Vec<u8>)>,
-    lives: Option<Incarnations>,
-    /// `None`: it makes no sense.
-    entries: BTreeMap<u64, Option<Said>>,
-}
-
-impl Found {
-    /// The next entry: what comes later counts.
-    fn put(&mut self, slot: u64, round: Option<u64>, bytes: &[u8]) {
-        match (slot, round) {
-            (MARK, Some(round)) => self.mark = Some((round, bytes.to_vec())),
-            (LIVES, None) => self.lives = Some(Incarnations::from_bytes(bytes).unwrap_or_default()),
-            (MARK | LIVES, _) => {}
-            (_, Some(round)) => _ = self.entries.insert(slot, read_vote(round, bytes).map(Said::Voted)),
-            (_, None) => _ = self.entries.insert(slot, Batch::from_bytes(bytes).ok().map(Said::Decided)),
-        }
-    }
-}
-
-impl Reading {
-    /// The next journal. It is not needed afterwards.
-    pub(crate) fn journal(&mut self, owner: &Owner, journal: &[u8]) -> Result<(), Refusal> {
-        // One that was made and never written holds zeros only: nothing was said that depends on it.
-        if journal.iter().take(storage::HEADER).all(|byte| *byte == 0) {
-            return Ok(());
-        }
-        let mut found = Found::default();
-        for (slot, entry) in storage::recover(owner, journal)?.entries {
-            match entry {
-                Entry::State { round, bytes } => found.put(slot, Some(round), &bytes),
-                Entry::Over { bytes } => found.put(slot, None, &bytes),
-            }
-        }
-        self.add(found);
-        Ok(())
-    }
-
-    /// The same for one in a file.
-    pub(crate) fn file(&mut self, owner: &Owner, path: &Path) -> io::Result<Result<(), Refusal>> {
-        let mut found = Found::default();
-        if visit_file(owner, path, &mut |slot, round, bytes| found.put(slot, round, bytes))? {
-            self.add(found);
-            return Ok(Ok(()));
-        }
-        drop(found);
-        Ok(self.journal(owner, &std::fs::read(path)?))
-    }
-
-    fn add(&mut self, Found { mark, lives, entries: mut found }: Found) {
-        let Reading { past, known, entries } = self;
-        if let Some((round, bytes)) = mark {
-            let word = |k: usize| bytes.get(8 * k..8 * k + 8).map_or(0, |word| u64::from_le_bytes(word.try_into().expect("eight bytes")));
-            past.reserved = word(0);
-            past.votes_from = Some(word(1)).filter(|from| *from != u64::MAX);
-            known.push(word(2)..round);
-        }
-        past.lives = lives.unwrap_or_else(|| std::mem::take(&mut past.lives));
-        entries.append(&mut found);
-    }
-
-    /// What slots from this one on have decided, as far as the journals until now say it of each.
-    pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
-        let mut decided = BTreeMap::new();
-        for slot in from.. {
-            let is_known = |said: &Option<Said>| match said {
-                Some(Said::Decided(_)) => true,
-                Some(Said::Voted(_)) => self.known.iter().any(|slots| slots.contains(&slot)),
-                None => false,
-            };
-            match self.entries.get(&slot).is_some_and(is_known).then(|| self.entries.remove(&slot)).flatten().flatten() {
-                Some(Said::Decided(batch) | Said::Voted(Vote { x: batch, .. })) => _ = decided.insert(slot, batch),
-                None => break,
-            }
-        }
-        decided
-    }
-
-    /// What all of them say.
-    pub(crate) fn end(self) -> Result<Past, Refusal> {
-        let Reading { mut past, known, entries } = self;
-        for (slot, said) in entries {
-            match said.ok_or(Refusal::Damaged { at: 0, why: "an entry is neither a vote nor a decision" })? {
-                Said::Decided(batch) => _ = past.decided.insert(slot, batch),
-                Said::Voted(vote) if known.iter().any(|slots| slots.contains(&slot)) => _ = past.decided.insert(slot, vote.x),
-                Said::Voted(vote) => _ = past.votes.insert(slot, vote),
-            }
-        }
-        Ok(past)
-    }
-}
-
-impl Past {
-    /// Reads the journals written since this snapshot, oldest first.
-    ///
-    /// # Errors
-    /// If one cannot be trusted.
-    pub fn read<'a>(owner: &Owner, snapshot: Option<Vec<u8>>, journals: impl IntoIterator<Item = &'a [u8]>) -> Result<Past, Refusal> {
-        let mut reading = Reading::default();
-        journals.into_iter().try_for_each(|journal| reading.journal(owner, journal))?;
-        Ok(Past { snapshot, ..reading.end()? })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::batch::put_command;
-    use crate::{Members, machine::Plain};
+    use crate::{Members, Past, machine::Plain};
     use heardof_algorithms::SlotVoting;
     use heardof_core::Pid;
     use heardof_node::{App, Join};
+    use std::ops::Range;
 
     #[test]
     fn who_waits_in_an_epoch_does_not_go_on_in_the_next() {

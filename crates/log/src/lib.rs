@@ -59,21 +59,28 @@
 //! | module | has |
 //! |---|---|
 //! | `handle` | [`Log`]: typed commands and answers, from any thread |
+//! | `encoding` | the bytes of typed commands and snapshots |
 //! | `run` | the life of a replica: its start, its epochs, its end |
 //! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
 //! | [`replica`] | its part in the log, without I/O |
 //! | `disk`, [`journal`] | what it stores |
 //! | `directory`, `progress` | where the other replicas are, and how far |
+//! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
+//! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
 //! | [`admin`] | requests of an operator |
 
 pub mod admin;
 pub mod batch;
+mod cluster;
 mod config;
 mod directory;
 mod disk;
+mod encoding;
+mod environment;
+mod error;
 pub mod events;
-mod files;
 mod frozen;
+mod fs;
 mod handle;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
@@ -82,40 +89,34 @@ mod injected_bug;
 pub mod journal;
 mod machine;
 mod members;
+mod network;
 mod progress;
 pub mod replica;
 mod run;
 pub mod server;
 mod sessions;
+#[cfg(any(test, feature = "canaries"))]
+#[doc(hidden)]
+pub mod simulation;
 pub mod snapshot;
+mod standing;
 
 pub use batch::{Batch, MAX_COMMAND};
+pub use cluster::ClusterId;
 pub use config::{Config, Setup, certificate_names};
 pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
-pub use handle::{Entry, Error, Log, MAX_PROPOSAL, Pending, State, Status, Watch};
+pub use handle::{Entry, Error, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
 pub use heardof_net::{Address, SharedThread};
-pub use machine::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
+pub use machine::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
 pub use members::{Member, Members};
 pub use progress::{Health, Progress, Role};
 pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
 pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
 
-use std::hash::{BuildHasher, Hasher, RandomState};
-
 /// Identifies the version of the log. Replicas with another fingerprint are refused.
 pub fn fingerprint() -> u64 {
     heardof_core::trace::fingerprint::<heardof_algorithms::SlotVoting<Batch>>("log 3")
-}
-
-/// A number that no other life of a replica has: the system draws the keys of hash maps at random.
-fn new_number() -> u64 {
-    RandomState::new().build_hasher().finish()
-}
-
-/// The error `subject: why`.
-fn problem(subject: impl ToString, why: impl ToString) -> heardof_net::NetError {
-    heardof_net::NetError::Cluster { file: subject.to_string(), line: None, problem: why.to_string() }
 }

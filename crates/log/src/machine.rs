@@ -12,8 +12,12 @@ pub type FrozenDigest = Box<dyn FnOnce() -> u64 + Send + Sync>;
 /// Takes the next bytes of a snapshot; false: no more are needed.
 pub type TakePiece<'a> = dyn FnMut(&[u8]) -> bool + 'a;
 
-/// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any length. Returns whether all were taken.
+/// A frozen copy of the state, which can be written repeatedly, in any thread, in pieces of any length. Returns whether the whole
+/// state was written and taken. A replica stops if its own snapshot is incomplete.
 pub type SnapshotWriter = Arc<dyn Fn(&mut TakePiece<'_>) -> bool + Send + Sync>;
+
+/// Why a state machine cannot go on: see [`StateMachine::fault`].
+pub type Fault = Arc<dyn std::error::Error + Send + Sync>;
 
 /// Reads a snapshot in pieces of any length, in a thread of its own.
 pub trait SnapshotReader: Any + Send {
@@ -34,6 +38,17 @@ impl SnapshotReader for Vec<u8> {
 pub trait StateMachine {
     /// Executes a command and appends its answer.
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>);
+    /// Why the machine cannot go on, for example after a command that it cannot decode, or a snapshot that it cannot read or write. The
+    /// replica checks this after each command, stops with this error, and leaves its stored data for a program that can read it.
+    fn fault(&self) -> Option<&Fault> {
+        None
+    }
+    /// Whether a restart has to read the journals twice, for [`preview`](StateMachine::preview).
+    fn needs_preview(&self) -> bool {
+        false
+    }
+    /// Shows each command in the journals at a restart, before any of them is executed. Some may never be decided.
+    fn preview(&mut self, _command: &[u8]) {}
     /// Whether a command changes nothing, whatever the state: then it needs no place in the log, and [`read`](StateMachine::read) answers it.
     fn is_read(&self, _command: &[u8]) -> bool {
         false

@@ -1,8 +1,13 @@
 //! The membership, which the log itself decides. One replica joins or leaves at a time. From the next slot on, the members form a new
 //! cluster, whose processes ignore those of the old one.
 
+use crate::cluster::PROTOCOL;
 use std::fmt::{self, Write as _};
 use std::net::SocketAddr;
+use std::time::Duration;
+
+/// How long a change of the members may take.
+pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A replica, as others reach it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -88,7 +93,7 @@ impl Members {
     }
 
     /// The cluster file of these replicas.
-    pub fn cluster_file(&self, timeout: std::time::Duration) -> String {
+    pub fn cluster_file(&self, timeout: Duration) -> String {
         let mut text = format!("cluster = \"{}\"\ntransport = \"tcp\"\nround_timeout = \"{}ms\"\n", self.cluster(), timeout.as_millis());
         text += "[parameters]\nfirst = \"p0\"\nshortcut = \"true\"\n";
         for (id, Member { peer, .. }) in self.list.iter().enumerate() {
@@ -96,6 +101,36 @@ impl Members {
             let _ = write!(text, "[[process]]\nid = {id}\naddress = \"{peer}\"\n");
         }
         text
+    }
+}
+
+/// A change of the members.
+#[derive(Clone, Copy)]
+pub(crate) enum Change {
+    Add(Member),
+    Remove(SocketAddr),
+}
+
+impl Change {
+    pub(crate) fn request(self) -> String {
+        match self {
+            // Earlier releases ignore the last word.
+            Change::Add(member) => format!("add {member} protocol={PROTOCOL}"),
+            Change::Remove(identity) => format!("remove {identity}"),
+        }
+    }
+
+    /// Whether it is done, given the members that the leader knows.
+    pub(crate) fn is_done(self, members: &Members) -> bool {
+        match self {
+            Change::Add(member) => members.place(member.peer).is_some(),
+            Change::Remove(identity) => members.place(identity).is_none(),
+        }
+    }
+
+    /// The same for a follower, which may have missed the opposite change before this one.
+    pub(crate) fn is_done_at_follower(self, members: &Members) -> bool {
+        matches!(self, Change::Add(member) if members.list.contains(&member))
     }
 }
 

@@ -6,13 +6,19 @@
 //!   to EPOCH PROCESS IDENTITY                       the intended receiver
 //!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
 //!   digest SLOT DIGEST                              of the last states that were compared
+//!   protocol 2 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
+//!   history SLOT HASH                               of its log before that slot
+//!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
-//! A later version may add lines, and words at the end of a line: a reader ignores them.
+//! A later version may add lines, and words at the end of any line but the credentials: a reader ignores them.
 
 use crate::Location;
+use crate::cluster::{ClusterId, Credentials, Founders, PROTOCOL};
 use std::fmt;
 use std::net::SocketAddr;
+use std::num::NonZeroU64;
 use std::sync::Arc;
 
 /// What a heartbeat begins with, before the number of its format.
@@ -66,6 +72,10 @@ pub struct Progress {
 }
 
 impl Progress {
+    pub(crate) fn votes(&self) -> bool {
+        matches!(self.role, Role::Leader | Role::Follower | Role::Earlier)
+    }
+
     /// Its name, or its identity.
     pub fn name(&self) -> String {
         self.location.as_ref().map_or_else(|| self.identity.to_string(), Location::name)
@@ -84,6 +94,8 @@ pub struct Health {
     pub verified: Option<u64>,
     /// How many replicas had another state than this one when they last compared.
     pub differing: usize,
+    /// The identity of the cluster. `None` until all members run a release that knows identities, and for a moment at the first start.
+    pub cluster: Option<ClusterId>,
 }
 
 /// The sender of a heartbeat.
@@ -118,9 +130,27 @@ pub(crate) struct Heartbeat {
     pub(crate) replicas: Vec<Progress>,
     /// Slot and digest.
     pub(crate) digests: Vec<(u64, u64)>,
+    /// Earlier releases send none of the following.
+    pub(crate) epoch: Option<Epoch>,
+    pub(crate) credentials: Credentials,
+    /// Slots, and the hash of the log before each.
+    pub(crate) histories: Vec<(u64, NonZeroU64)>,
+    pub(crate) time: Option<u64>,
+}
+
+/// The epoch in which the sender of a heartbeat takes part.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Epoch {
+    pub(crate) number: u64,
+    pub(crate) members: usize,
 }
 
 impl Heartbeat {
+    /// Whether a message about the members is a heartbeat.
+    pub(crate) fn is_in(body: &[u8]) -> bool {
+        body.starts_with(MARK.as_bytes())
+    }
+
     pub(crate) fn parse(text: &str) -> Option<Heartbeat> {
         let mut beat = Heartbeat::default();
         for line in text.strip_prefix(MARK)?.lines().skip(1) {
@@ -139,6 +169,13 @@ impl Heartbeat {
                     behind: behind.parse().ok(),
                 }),
                 ["digest", slot, digest, ..] => beat.digests.push((slot.parse().ok()?, digest.parse().ok()?)),
+                ["protocol", _, number, members, ..] => {
+                    beat.epoch = Some(Epoch { number: number.parse().ok()?, members: members.parse().ok()? })
+                }
+                ["cluster", ..] => beat.credentials = Credentials::Chartered(line.parse().ok()?),
+                ["founders", ref founders @ ..] => beat.credentials = Credentials::Founded(Founders::parse(founders)?),
+                ["history", slot, hash, ..] => beat.histories.push((slot.parse().ok()?, hash.parse().ok()?)),
+                ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
         }
@@ -162,7 +199,15 @@ impl fmt::Display for Heartbeat {
             location.iter().try_for_each(|location| write!(f, " {location}"))?;
             writeln!(f)?;
         }
-        self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))
+        self.digests.iter().try_for_each(|(slot, digest)| writeln!(f, "digest {slot} {digest}"))?;
+        self.epoch.iter().try_for_each(|epoch| writeln!(f, "protocol {PROTOCOL} {} {}", epoch.number, epoch.members))?;
+        match &self.credentials {
+            Credentials::EarlierRelease => {}
+            Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
+            Credentials::Chartered(charter) => writeln!(f, "{charter}")?,
+        }
+        self.histories.iter().try_for_each(|(slot, hash)| writeln!(f, "history {slot} {hash}"))?;
+        self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
 

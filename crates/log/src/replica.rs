@@ -35,6 +35,7 @@
 //! | `membership` | which replicas there are, and how that changes |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
+//! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
 
 mod answers;
 mod catch_up;
@@ -42,6 +43,7 @@ mod checkpoints;
 mod clock;
 mod commands;
 mod forwarding;
+mod integrity;
 mod leadership;
 mod log;
 mod membership;
@@ -65,6 +67,7 @@ use checkpoints::Checkpoints;
 use clock::Clock;
 use commands::Commands;
 use forwarding::Forwarded;
+use integrity::Integrity;
 use leadership::Leadership;
 use log::{Decisions, Log};
 use membership::Membership;
@@ -74,6 +77,7 @@ use recovery::Recovery;
 use voting::Voting;
 
 use crate::batch::{Batch, MAX_COMMAND, Record};
+use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::Members;
@@ -121,8 +125,7 @@ pub struct Replica<S> {
     membership: Membership,
     clock: Clock,
     checkpoints: Checkpoints,
-    /// Memory for records that are put together, used again and again.
-    scratch: Vec<u8>,
+    integrity: Integrity,
 }
 
 /// What kinds of commands a slot had.
@@ -159,7 +162,7 @@ impl<S: StateMachine> Replica<S> {
             membership: Membership { n, ..Membership::default() },
             clock: Clock::default(),
             checkpoints: Checkpoints::default(),
-            scratch: vec![],
+            integrity: Integrity::default(),
         }
     }
 
@@ -176,10 +179,17 @@ impl<S: StateMachine> Replica<S> {
     /// Whether it remembers all its votes and knows the leader. A new replica must first learn the slot at which its epoch begins.
     #[inline]
     pub fn is_member(&self) -> bool {
-        self.recovery.participation.includes(self.applied) && self.knows_epoch()
+        self.may_vote_in(self.applied)
+    }
+
+    /// Whether it is a member that knows its epoch, and no earlier incarnation has voted in this slot without a record.
+    #[inline]
+    fn may_vote_in(&self, slot: u64) -> bool {
+        self.recovery.participation.includes(slot) && self.knows_epoch() && !self.is_learner()
     }
 
     /// Whether it follows the log without a vote. Its process id is the one after those of the members.
+    #[inline]
     pub(crate) fn is_learner(&self) -> bool {
         self.me.index() == self.membership.n
     }
@@ -231,7 +241,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Proposes waiting commands, and handles slots that have made no progress for `patience` nanoseconds, the time-out.
     pub fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, patience: u64) {
-        if self.has_left_epoch() {
+        if self.has_left_epoch() || self.has_failed() {
             return;
         }
         self.abandon_learned(node, now);
@@ -280,6 +290,7 @@ impl<S: StateMachine> Replica<S> {
     /// Applies what is next, at once: the message that comes after a decision may be of a slot that this makes room for.
     fn advance(&mut self) {
         while !self.has_left_epoch()
+            && !self.has_failed()
             && let Some(batch) = self.decisions.next(self.applied)
         {
             self.apply(&batch);
@@ -289,10 +300,16 @@ impl<S: StateMachine> Replica<S> {
     fn apply(&mut self, batch: &Batch) {
         let slot = self.applied;
         self.applied += 1;
-        if let Some(members) = batch.changes().filter(|members| members.epoch == self.membership.members.epoch + 1) {
-            (self.membership.members, self.membership.proposed) = (members, None);
-            self.leadership.begin_epoch(self.applied);
-            return self.log.push(batch.bytes());
+        self.log.push(batch.bytes(), self.integrity.history);
+        self.integrity.extend(batch);
+        if !batch.has_commands() {
+            match (batch.changes(), batch.charter()) {
+                (Some(members), _) if members.epoch == self.membership.members.epoch + 1 => return self.apply_change(members),
+                // The leader has proposed it more than once.
+                (Some(_), _) => {}
+                (None, Some(charter)) => self.apply_charter(charter),
+                (None, None) => return self.fail(ReplicaError::UnknownEntry { slot }),
+            }
         }
         let before = self.clock.log;
         if self.clock.applies(batch.time()) {
@@ -320,7 +337,6 @@ impl<S: StateMachine> Replica<S> {
             // Another replica leads, and was sent them as well.
             self.forwarded.to_propose.clear();
         }
-        self.log.push(batch.bytes());
         self.forwarded.is_urgent |= slot < self.forwarded.awaited;
         if self.commands.open == 0 {
             self.commands.clear();
@@ -357,6 +373,10 @@ impl<S: StateMachine> Replica<S> {
             *last = number;
             let from = self.answers.bytes.len();
             self.machine.apply(bytes, &mut self.answers.bytes);
+            if self.machine.fault().is_some() {
+                self.fail_machine(MachineStep::Apply { slot: self.applied - 1 });
+                break;
+            }
             if incarnation == self.incarnation {
                 self.commands.is_applied(record.length());
                 self.answers.push(session, number, from);

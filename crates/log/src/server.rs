@@ -17,9 +17,10 @@
 //! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
 //! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
 //! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
-//! | `startup` | asks whether an earlier incarnation of a replica without a disk may have voted |
-//! | `membership`, `versions` | which replicas there are, and which commands all of them know |
-//! | `heartbeats`, `comparison` | how far the others are and where; whether they have the same state |
+//! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
+//! | `identity` | gives the cluster its identity, and checks that of every other replica |
+//! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
+//! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
 mod catch_up;
@@ -29,6 +30,8 @@ mod embedded;
 mod events;
 mod handle;
 mod heartbeats;
+mod identity;
+mod joining;
 mod membership;
 mod messages;
 mod peers;
@@ -37,6 +40,7 @@ mod serving;
 mod shutdown;
 mod startup;
 mod streams;
+mod timing;
 mod transfer;
 mod versions;
 mod waiting;
@@ -56,54 +60,40 @@ pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, W
 use serving::Outgoing;
 use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
+use timing::Timing;
 use versions::Versions;
 use waiting::Waiting;
 
 use crate::batch::{Batch, MAX_COMMAND};
 use crate::directory::Directory;
 use crate::disk::Disk;
+use crate::environment::Environment;
+use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::members::Members;
+use crate::network::Network;
 use crate::replica::{Replica, VOTES, WINDOW};
 use crate::{Config, Setup};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
-use heardof_core::value::digest_bytes;
-use heardof_net::clients::MOST_UNUSED;
+use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
 use heardof_net::{
-    ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, Service, serve_on,
+    Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, Service, serve_on,
 };
-use heardof_node::storage::Owner;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
-use std::net::SocketAddr;
-use std::path::Path;
 use std::time::Duration;
 
 /// What a server is made of, and what it returns when it ends.
 pub type Parts<S, F> = (Replica<S>, Option<Disk>, F);
 
-/// Opens the replica that is in this folder, or a new one. Its disk still has to [begin](Disk::begin).
-pub(crate) fn open<S: StateMachine>(
-    me: Pid,
-    n: usize,
-    incarnation: u64,
-    (own, storage): (SocketAddr, Option<&Path>),
-    machine: S,
-) -> Result<(Option<Disk>, Replica<S>), NetError> {
-    let Some(folder) = storage else {
-        // A single replica has no other one to ask.
-        let mut replica = if n == 1 { Replica::new(me, 1, incarnation, machine) } else { Replica::restarted(me, n, incarnation, machine) };
-        replica.hold(n > 1);
-        return Ok((None, replica));
-    };
-    // Its identity stays the same: its place changes with the others.
-    let owner = Owner { cluster: digest_bytes(own.to_string().as_bytes()), fingerprint: crate::fingerprint(), process: Pid::new(0) };
-    let mut replica = Replica::new(me, n, incarnation, machine);
-    let (disk, past) = Disk::open_with(folder, owner, &mut replica)?;
-    let mut replica = replica.with_past(past).expect("it has the state already");
-    replica.hold(n > 1);
-    Ok((Some(disk), replica))
+/// Why a server has ended without an error.
+pub(crate) enum Ending {
+    Requested,
+    /// The log has decided other members.
+    NextEpoch,
+    /// This replica does not vote yet, and another one has reported these members of a later epoch.
+    Redirected(Members),
 }
 
 /// A replica with its clients.
@@ -122,15 +112,13 @@ pub struct Server<S, F: Protocol> {
     versions: Versions,
     outgoing: Outgoing,
     catch_up: CatchUp,
-    /// Those of the program around this replica.
+    /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     startup: Startup,
     shutdown: Shutdown,
     events: Events,
-    /// When the replica reads the clock on the wall again.
-    clock_at: u64,
-    /// How long a silent leader is waited for.
-    patience: Duration,
+    timing: Timing,
+    env: Environment,
     /// When the last turn was, in nanoseconds.
     now: u64,
 }
@@ -148,27 +136,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         parts: Parts<S, F>,
     ) -> Result<(Served, Parts<S, F>), NetError> {
         let config = Config { timeout: cluster.round_timeout, ..Config::from(setup) };
-        let mut server = Server::new(me, members.clone(), &config, Directory::default(), parts);
-        let served = Scheduler::block_on(async |scheduler| server.serve(&scheduler, cluster).await)?;
-        Ok((served, server.into_parts().0))
-    }
-
-    /// Runs the server until it is to end, or the replicas change.
-    pub(crate) async fn serve(&mut self, scheduler: &Scheduler, cluster: &Cluster) -> Result<Served, NetError> {
-        let options = ServeOptions {
-            linger: SHORTEST_SLEEP,
-            votes: if self.disk.is_some() { VOTES } else { 0 },
-            // Replicas that come from the last epoch are connected soon; one that has joined may take longer.
-            gather: if self.members.epoch == 0 { Duration::from_secs(1) } else { cluster.round_timeout },
-            max_instances: 4 * WINDOW as usize,
-            max_finished: 4 * WINDOW as usize,
-            ..ServeOptions::new(crate::fingerprint())
-        };
-        let clients = self.peers.list[self.me.index()].endpoints.clients.address();
-        serve_on(scheduler, cluster, self.me, (&options, clients.as_ref()), self).await
+        let mut server = Server::new(&Environment::os(), me, members.clone(), &config, Directory::default(), parts);
+        // Its caller goes on with the members of the log, so it cannot be redirected.
+        server.peers.changes.may_redirect = false;
+        let (options, clients, name) = (server.options(), server.client_address(), server.name(me.index()));
+        let served = Scheduler::block_on(async |on| serve_on(&on, cluster, me, (&options, clients.as_ref()), &mut server).await)?;
+        server.finish().map(|(_, parts, _)| (served, parts)).map_err(|error| error.into_public(name))
     }
 
     pub(crate) fn new(
+        env: &Environment,
         me: Pid,
         members: Members,
         config: &Config,
@@ -176,16 +153,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         (mut replica, disk, protocol): Parts<S, F>,
     ) -> Self {
         let n = members.list.len();
-        let startup = Startup::new(me.index() as u16, replica.incarnation(), n);
         replica.checkpoint_every(config.compare_every);
+        replica.limit_answers(TOO_MUCH_TO_READ);
         Server {
+            startup: Startup::new(me.index() as u16, replica.life(), n),
+            peers: Peers::new(&members, directory, config, &replica, disk.is_some()),
             replica,
             disk,
             protocol,
             me,
             connections: Connections::default(),
             waiting: Waiting::default(),
-            peers: Peers::new(&members, directory, config),
             members,
             heartbeats: Heartbeats::new(n),
             comparison: Comparison::default(),
@@ -193,25 +171,125 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             outgoing: Outgoing::default(),
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
-            startup,
             shutdown: Shutdown::new(config.ends),
             events: Events::new(config.on_event),
-            clock_at: 0,
-            // Half a time-out of silence, and one for the phase of the silent leader.
-            patience: config.timeout / 2,
+            timing: Timing::new(config.timeout),
+            env: env.clone(),
             now: 0,
         }
     }
 
-    pub(crate) fn into_parts(self) -> (Parts<S, F>, Directory) {
-        ((self.replica, self.disk, self.protocol), self.peers.directory)
+    pub(crate) fn me(&self) -> Pid {
+        self.me
+    }
+
+    #[cfg(any(test, feature = "canaries"))]
+    pub(crate) fn replica(&mut self) -> &mut Replica<S> {
+        &mut self.replica
+    }
+
+    /// Where it accepts connections from its start. A joiner opens that port itself.
+    pub(crate) fn client_address(&self) -> Option<Address> {
+        self.peers.list[self.me.index()].endpoints.clients.address().filter(|_| !self.is_joiner())
+    }
+
+    /// How its node is set up.
+    pub(crate) fn options(&self) -> ServeOptions {
+        ServeOptions {
+            linger: SHORTEST_SLEEP,
+            votes: if self.disk.is_some() { VOTES } else { 0 },
+            // Replicas that come from the last epoch are connected soon; one that has joined may take longer.
+            gather: if self.members.epoch == 0 { Duration::from_secs(1) } else { Duration::from_nanos(self.timing.timeout()) },
+            max_instances: 4 * WINDOW as usize,
+            max_finished: 4 * WINDOW as usize,
+            ..ServeOptions::new(crate::fingerprint())
+        }
+    }
+
+    /// Takes a server apart that has ended. A data directory with a history of its own is marked, so that a restart does not serve it.
+    pub(crate) fn finish(mut self) -> Result<(Ending, Parts<S, F>, Directory), ReplicaError> {
+        if let Some(failure) = self.replica.take_failure() {
+            if failure.condemns_directory()
+                && let Some(Err(error)) = self.disk.as_ref().map(|disk| disk.condemn(&failure.to_string()))
+            {
+                self.events.emit(&Event::warn("diverged").with("why", format_args!("the data directory cannot be marked: {error}")));
+            }
+            return Err(failure);
+        }
+        let ending = match self.peers.changes.redirect.take() {
+            _ if self.shutdown.is_draining() => Ending::Requested,
+            _ if self.peers.changes.is_retired => return Err(ReplicaError::Removed),
+            _ if self.replica.has_left_epoch() => Ending::NextEpoch,
+            Some(members) => Ending::Redirected(members),
+            None => Ending::Requested,
+        };
+        Ok((ending, (self.replica, self.disk, self.protocol), self.peers.directory))
+    }
+
+    /// Writes what a turn has produced to the connections.
+    pub(crate) fn write_to(&mut self, clients: &mut impl Network) {
+        self.begin_embedded(clients);
+        self.connections.update_overflow(clients);
+        self.answer_clients(clients);
+        if self.replica.has_failed() {
+            return self.connections.flush(clients);
+        }
+        self.update_waiting(clients);
+        self.ask_for_versions(clients);
+        self.listen_again(clients);
+        self.announce_credentials(clients);
+        self.serve_learners();
+        self.send_heartbeats(clients);
+        self.connections.flush(clients);
+        self.forward(clients);
+        self.ask_for_reads(clients);
+        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) {
+            self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
+            match (self.replica.is_learner(), self.replica.has_left_epoch()) {
+                _ if self.peers.changes.is_retired => self.ask_who_has_moved(clients),
+                (false, true) => self.ask_who_has_moved(clients),
+                (false, false) => self.ask_peers(clients),
+                (true, false) => self.ask_to_join(clients),
+                (true, true) => {}
+            }
+        }
+        self.send_question(clients);
+        self.send_parts(clients);
+        self.fetch_more(clients);
+    }
+
+    fn answer_clients(&mut self, clients: &mut impl Network) {
+        let Server { replica, protocol, connections, waiting, embedded, .. } = self;
+        for client in replica.overflowed_sessions().map(|session| connections.by_session.get(session)) {
+            if !embedded.as_mut().is_some_and(|embedded| embedded.forget(client)) {
+                clients.cut(client);
+            }
+        }
+        replica.answers(|answered, bytes| {
+            let client = connections.by_session.get(answered[0].session);
+            if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
+                return;
+            }
+            let Some(Connection::Client(connection, flow)) = connections.all.get_mut(&client) else { return };
+            let first = flow.first;
+            clients.write(client, |out| {
+                // The next client in the same place does not get them.
+                for answered in answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31) {
+                    flow.answer(answered.to - answered.from);
+                    protocol.answer(connection, &bytes[answered.from..answered.to], out);
+                }
+            });
+            if flow.waits || protocol.waits(connection).is_some() {
+                waiting.turned.push(client);
+            }
+        });
     }
 
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is to be closed.
     fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
         let Server { replica, protocol, connections, peers, me, disk, shutdown, now, waiting, versions, heartbeats, .. } = self;
         let state = ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
-        let Connections { all, by_session, held, is_full, out, .. } = connections;
+        let Connections { all, by_session, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
             *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
@@ -225,7 +303,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Connection::Called => return self.replica_says(client, true, bytes),
             Connection::New | Connection::Certified | Connection::Caller { .. } => return self.replica_says(client, false, bytes),
         };
-        if shutdown.is_draining() {
+        if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes) {
             return Some(0);
         }
         let mut handle = Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
@@ -267,13 +345,14 @@ impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
 }
 
 impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
+    fn begin(&mut self, node: &mut Node<SlotVoting<Batch>>) {
+        self.update_cluster_name(node);
+    }
+
     fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
-        // In milliseconds, so more often is of no use.
-        if now >= self.clock_at {
-            self.clock_at = now + 1_000_000;
-            self.replica.set_clock(heardof_net::unix_time());
-        }
-        let patience = self.patience.as_nanos() as u64;
+        self.update_timing(node, now);
+        self.update_cluster_name(node);
+        let patience = self.timing.election_timeout();
         self.submit_embedded();
         self.replica.turn(node, now, patience);
         self.now = now;
@@ -286,17 +365,14 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             node.hurry();
         }
         self.report_changes();
-        !self.may_go() && !self.has_ended()
+        !self.replica.has_failed() && !self.may_go() && !self.has_ended()
     }
 
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
-        if let Some(slot) = self.comparison.outvoted {
-            return Err(self.diverged(slot));
-        }
-        let has_snapshot = self.has_snapshot();
+        let is_postponed = self.postpones_snapshot();
         let Some(disk) = &mut self.disk else { return Ok(false) };
-        disk.postpone(has_snapshot);
-        let durable = disk.sync(&mut self.replica, now)?;
+        disk.postpone(is_postponed);
+        let durable = disk.persist(&mut self.replica, now)?;
         for (slot, round) in &durable {
             node.handle_durable(now, *slot, *round, &mut self.replica);
         }
@@ -313,6 +389,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
         match what {
+            FromClient::Bytes(_) if self.replica.has_failed() => Some(0),
             FromClient::Bytes(bytes) => self.client_says(client, bytes),
             FromClient::Vouched => {
                 self.connections.all.entry(client).or_insert(Connection::Certified);
@@ -324,7 +401,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));
                 if let Some(to) = self.peers.at(client) {
-                    self.peers.list[to].link = None;
+                    (self.peers.list[to].link, self.peers.list[to].credentials) = (None, None);
                     self.heartbeats.link_is_gone(to);
                     self.link_is_gone(to);
                 }
@@ -334,51 +411,17 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn answer(&mut self, clients: &mut Clients) {
-        self.begin_embedded(clients);
-        let Server { replica, protocol, connections, waiting, embedded, .. } = self;
-        replica.answers(|answered, bytes| {
-            let client = connections.by_session.get(answered[0].session);
-            if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
-                return;
-            }
-            let Some(Connection::Client(connection, flow)) = connections.all.get_mut(&client) else { return };
-            let first = flow.first;
-            clients.write(client, |out| {
-                // The next client in the same place does not get them.
-                for answered in answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31) {
-                    flow.answer(answered.to - answered.from);
-                    protocol.answer(connection, &bytes[answered.from..answered.to], out);
-                }
-            });
-            if flow.waits || protocol.waits(connection).is_some() {
-                waiting.turned.push(client);
-            }
-        });
-        self.update_waiting(clients);
-        self.ask_for_versions(clients);
-        self.listen_again(clients);
-        self.serve_learners();
-        self.send_heartbeats(clients);
-        self.connections.flush(clients);
-        self.forward(clients);
-        self.ask_for_reads(clients);
-        if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) && !self.replica.is_learner() {
-            self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
-            if self.replica.has_left_epoch() { self.ask_who_has_moved(clients) } else { self.ask_peers(clients) }
-        }
-        self.send_question(clients);
-        self.send_parts(clients);
-        self.fetch_more(clients);
+        self.write_to(clients);
     }
 
     fn patience(&self) -> Duration {
-        if self.outgoing.streams.more || self.embedded.as_ref().is_some_and(Sessions::have_more) {
+        if self.outgoing.streams.more || self.replica.has_failed() || self.embedded.as_ref().is_some_and(Sessions::have_more) {
             return Duration::ZERO;
         }
         if self.outgoing.is_being_written() || self.catch_up.waits() {
             return SHORTEST_SLEEP;
         }
-        let patience = if self.replica.open() > 0 { self.patience / 2 } else { Duration::MAX };
+        let patience = if self.replica.open() > 0 { Duration::from_nanos(self.timing.election_timeout() / 2) } else { Duration::MAX };
         patience.min(self.waiting.patience(self.now))
     }
 }

@@ -2,6 +2,9 @@
 
 use crate::batch::Record;
 
+/// The largest number of missing commands of one session that [`Sessions::include`] notices.
+const MAX_DEFICIT: u32 = 1 << 16;
+
 /// Which command of each session was executed last, by the incarnation of the replica that has the client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions(pub(crate) Vec<LastCommands>);
@@ -26,6 +29,16 @@ impl Sessions {
     /// Whether a command of the incarnation in this place has not been executed.
     pub(crate) fn is_new(&self, place: usize, record: &Record<'_>) -> bool {
         matches!(record, Record::Command { session, number, .. } if number.wrapping_sub(self.last(place, *session)).wrapping_sub(1) < 1 << 31)
+    }
+
+    /// Whether every command that `earlier` has executed is executed here, too.
+    pub(crate) fn include(&self, earlier: &Sessions) -> bool {
+        earlier.0.iter().all(|LastCommands { incarnation, numbers }| {
+            let place = self.0.iter().position(|known| known.incarnation == *incarnation);
+            let own = |session: usize| place.map_or(0, |place| self.last(place, session as u32));
+            // Numbers wrap around, so a session that was far ahead here cannot be told from one that is behind. A small deficit can.
+            numbers.iter().enumerate().all(|(session, last)| !(1..MAX_DEFICIT).contains(&last.wrapping_sub(own(session))))
+        })
     }
 
     /// The number of the last command of a session.

@@ -1,12 +1,11 @@
-//! The handle as a program uses it, with replicas in one process; whole logs in virtual time.
+//! The handle as a program uses it, with replicas in one process.
 
 mod cluster;
 mod commands;
 mod divergence;
 mod idle;
-mod log;
+mod limits;
 mod members;
 mod sharing;
 mod versions;
 mod volatile;
-mod world;

@@ -157,7 +157,7 @@ impl Given {
 
     fn password(&self) -> Result<String, String> {
         let Some(path) = self.get("--password") else { return Ok(String::new()) };
-        let text = std::fs::read_to_string(path).map_err(|error| format!("--password {path}: {error}"))?;
+        let text = config::read_text(Path::new(path)).map_err(|error| format!("--password {path}: {error}"))?;
         match text.trim() {
             "" => Err("--password: expected a password in the file, found nothing".into()),
             password => Ok(password.into()),

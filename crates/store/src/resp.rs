@@ -86,6 +86,12 @@ impl Protocol for Resp {
         speaker.answer(answer, out);
     }
 
+    fn is_health_check(&self, bytes: &[u8]) -> bool {
+        let line = bytes.split(|byte| *byte == b'\r' || *byte == b'\n').next().unwrap_or_default();
+        let words: Vec<&[u8]> = line.splitn(4, |byte| *byte == b' ').collect();
+        matches!(words[..], [_, path, version] if path.starts_with(b"/") && version.starts_with(b"HTTP/"))
+    }
+
     fn waits<'a>(&self, speaker: &'a Speaker) -> Option<Wait<'a>> {
         speaker.waits()
     }

@@ -1,7 +1,7 @@
 //! The encoding of commands in the log.
 //!
 //! ```text
-//!   kind 1 │ version 2 │ incarnation 8 │ number 8 │ command, MessagePack
+//!   kind 1 │ version 2 │ incarnation 8 │ number 8 │ command, in a [format](crate::encoding)
 //! ```
 //!
 //! A command that does not fit in a slot is split into parts, each with its own number; it is executed with the last part.
@@ -23,6 +23,8 @@ pub(crate) enum RecordKind {
     Part,
     /// A question about the state, which only the replica that asks understands.
     Read,
+    /// A [verdict](super::panics) on a command that has panicked.
+    Verdict,
 }
 
 /// A record of the log.
@@ -33,13 +35,13 @@ pub(crate) struct Record<'a> {
     pub(crate) version: u16,
     /// Which run of which program has proposed it.
     pub(crate) incarnation: u64,
-    /// The how manieth it is of this run. Reads are counted by themselves.
+    /// Its number in that run. Reads have their own numbers.
     pub(crate) number: u64,
     pub(crate) bytes: &'a [u8],
 }
 
 impl<'a> Record<'a> {
-    /// `None`: nothing of this crate.
+    /// `None`: it is of a later release, or of another state machine.
     #[inline]
     pub(crate) fn read(record: &'a [u8]) -> Option<Record<'a>> {
         let (kind, rest) = record.split_first()?;
@@ -50,6 +52,7 @@ impl<'a> Record<'a> {
             0 => RecordKind::Last,
             1 => RecordKind::Part,
             2 => RecordKind::Read,
+            3 => RecordKind::Verdict,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));

@@ -9,11 +9,13 @@ pub enum Error {
     Failed(String),
     /// The replica was closed. The command was not executed, and will not be.
     Closed,
-    /// The command cannot be serialized or deserialized, or is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL). It was not executed.
+    /// The command would not be read back unchanged, is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes waiting in a log that makes no progress. It was not executed.
     Refused(String),
     /// The command may have been executed: the replica stopped before it knew the outcome, or installed a snapshot that includes it.
     Unknown,
-    /// [`State::apply`](crate::State::apply) panicked, on every replica, with this message. The state is as it was before the command.
+    /// [`State::apply`](crate::State::apply) panicked with this message. The state is as it was before the command, and the log records
+    /// that, so that a repaired program does not execute it either.
     Panicked(String),
 }
 

@@ -1,15 +1,26 @@
 //! The queue from handles in any thread to the replica's thread.
 
 use super::pending::Sender;
-use super::requests::{Question, Requests};
+use super::requests::{Answering, Question, REQUEST_BYTES, Requests};
 use super::status::{Board, Status};
 use super::strings::Strings;
+use crate::encoding::Format;
+use crate::environment::System;
 use crate::{Embedded, Protocol, ReplicaHandle};
 use crate::{Error, Log, State};
 use heardof_net::Waker;
 use std::cell::RefCell;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// How many bytes of requests may wait at one replica. A further request blocks its caller while the log makes progress, and is refused
+/// when the log has made none for a second.
+pub const MAX_QUEUED: usize = 128 << 20;
+const STALL_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long `open` waits for the cluster to get its identity, and with it format 2, in milliseconds. It gets none during an upgrade.
+const UPGRADE_TIMEOUT: u64 = 2000;
 
 /// Encoded commands, each with the channel for its answer.
 type Proposals<S> = Strings<Sender<<S as State>::Answer>>;
@@ -17,6 +28,10 @@ type Proposals<S> = Strings<Sender<<S as State>::Answer>>;
 /// What handles and the replica share.
 pub(crate) struct Queue<S: State> {
     waiting: Mutex<Waiting<S>>,
+    /// Notified when requests have been executed, or the replica ends.
+    has_room: Condvar,
+    /// All members can read format 2.
+    is_upgraded: AtomicBool,
     pub(crate) board: Arc<Board>,
 }
 
@@ -30,6 +45,24 @@ struct Waiting<S: State> {
     /// The channel for the first handle, which is sent when the replica takes part.
     opening: Option<Sender<Log<S>>>,
     life: Life,
+    /// The size of the requests that the replica has taken and not answered.
+    taken_bytes: usize,
+    pressure: Pressure,
+}
+
+/// Whether callers have found the queue full since it last shrank.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pressure {
+    None,
+    Blocked,
+    Stalled,
+}
+
+impl<S: State> Waiting<S> {
+    #[inline]
+    fn untaken_bytes(&self) -> usize {
+        self.commands.size() + REQUEST_BYTES * (self.commands.len() + self.questions.len())
+    }
 }
 
 /// What has become of the replica.
@@ -43,26 +76,60 @@ enum Life {
 impl<S: State> Queue<S> {
     pub(crate) fn new(opening: Sender<Log<S>>) -> Queue<S> {
         let opening = Some(opening);
-        let waiting = Waiting { commands: Strings::default(), questions: vec![], waker: None, woken: false, opening, life: Life::Runs };
-        Queue { waiting: Mutex::new(waiting), board: Arc::default() }
+        let waiting = Waiting {
+            commands: Strings::default(),
+            questions: vec![],
+            waker: None,
+            woken: false,
+            opening,
+            life: Life::Runs,
+            taken_bytes: 0,
+            pressure: Pressure::None,
+        };
+        Queue { waiting: Mutex::new(waiting), has_room: Condvar::new(), is_upgraded: false.into(), board: Arc::default() }
+    }
+
+    /// The format in which commands are proposed.
+    #[inline]
+    pub(crate) fn format(&self) -> Format {
+        if self.is_upgraded.load(Ordering::Relaxed) { Format::Cbor } else { Format::MessagePack }
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting<S>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The queue, or why there is no replica to take anything from it.
-    fn open(&self) -> Result<MutexGuard<'_, Waiting<S>>, Error> {
-        let waiting = self.waiting();
-        match &waiting.life {
-            Life::Runs => Ok(waiting),
-            Life::Closing(_) => Err(Error::Closed),
-            Life::Ended(why) => Err(why.clone()),
+    /// The queue, once it has room for so many bytes; or why the request is refused.
+    #[inline]
+    fn open(&self, bytes: usize) -> Result<MutexGuard<'_, Waiting<S>>, Error> {
+        let mut waiting = self.waiting();
+        loop {
+            match &waiting.life {
+                Life::Runs if waiting.taken_bytes + waiting.untaken_bytes() + bytes <= MAX_QUEUED => return Ok(waiting),
+                Life::Runs => waiting = self.wait_for_room(waiting)?,
+                Life::Closing(_) => return Err(Error::Closed),
+                Life::Ended(why) => return Err(why.clone()),
+            }
         }
     }
 
+    #[cold]
+    fn wait_for_room<'a>(&'a self, mut waiting: MutexGuard<'a, Waiting<S>>) -> Result<MutexGuard<'a, Waiting<S>>, Error> {
+        if waiting.pressure == Pressure::Stalled {
+            return Err(Error::Refused(format!("{MAX_QUEUED} bytes of requests wait, and the log makes no progress; try again later")));
+        }
+        waiting.pressure = Pressure::Blocked;
+        // `propose_all` has not woken it yet.
+        waiting.waker.as_ref().inspect(|waker| waker.wake());
+        let (mut waiting, wait) = self.has_room.wait_timeout(waiting, STALL_TIMEOUT).unwrap_or_else(PoisonError::into_inner);
+        if wait.timed_out() && waiting.pressure == Pressure::Blocked {
+            waiting.pressure = Pressure::Stalled;
+        }
+        Ok(waiting)
+    }
+
     pub(crate) fn propose(&self, command: &[u8], answer: Sender<S::Answer>, wakes: bool) {
-        match self.open() {
+        match self.open(command.len()) {
             Ok(mut waiting) => {
                 waiting.commands.push(answer, |out| out.extend_from_slice(command));
                 if wakes {
@@ -79,12 +146,12 @@ impl<S: State> Queue<S> {
     }
 
     pub(crate) fn ask(&self, question: Question<S>) {
-        match self.open() {
+        match self.open(0) {
             Ok(mut waiting) => {
                 waiting.questions.push(question);
                 wake(waiting);
             }
-            Err(why) => question(Err(why)),
+            Err(why) => _ = question(Err(why), Answering::Now),
         }
     }
 
@@ -101,15 +168,16 @@ impl<S: State> Queue<S> {
 
     /// The replica has ended, and takes nothing any more.
     pub(crate) fn end(&self, why: &Error) {
+        self.board.end(why);
         let mut waiting = self.waiting();
         let life = std::mem::replace(&mut waiting.life, Life::Ended(why.clone()));
         let (mut commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
         let opening = waiting.opening.take();
         drop(waiting);
+        self.has_room.notify_all();
         opening.into_iter().for_each(|opening| _ = opening.send(Err(why.clone())));
         commands.drain(|_, answer| _ = answer.send(Err(why.clone())));
-        questions.into_iter().for_each(|question| question(Err(why.clone())));
-        self.board.end(why);
+        questions.into_iter().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
         if let Life::Closing(senders) = life {
             senders.into_iter().for_each(|ended| _ = ended.send(Ok(())));
         }
@@ -132,23 +200,38 @@ pub(crate) struct Program<S: State> {
     version: u16,
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
-    /// The first handle was given out.
-    is_open: bool,
+    opening: Opening,
+    system: Arc<dyn System>,
+}
+
+/// How far the first handle is from being given out.
+enum Opening {
+    Starting,
+    /// The replica has been able to answer since this time, but the cluster has no identity.
+    AwaitsUpgrade {
+        since: u64,
+    },
+    Done,
 }
 
 impl<S: State> Program<S> {
-    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, version: u16) -> Program<S> {
-        Program { queue, requests, version, taken: Strings::default(), is_open: false }
+    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, version: u16, system: Arc<dyn System>) -> Program<S> {
+        Program { queue, requests, version, taken: Strings::default(), opening: Opening::Starting, system }
     }
 
     /// Takes what handles have put into the queue.
     fn take(&mut self) {
+        let mut requests = self.requests.borrow_mut();
         let mut waiting = self.queue.waiting();
         waiting.woken = false;
+        let has_shrunk = requests.size() < waiting.taken_bytes;
+        waiting.taken_bytes = requests.size() + waiting.untaken_bytes();
+        if has_shrunk && std::mem::replace(&mut waiting.pressure, Pressure::None) != Pressure::None {
+            self.queue.has_room.notify_all();
+        }
         std::mem::swap(&mut waiting.commands, &mut self.taken);
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
-        let mut requests = self.requests.borrow_mut();
         self.taken.drain(|command, answer| requests.put_command(self.version, command, answer));
         questions.into_iter().for_each(|question| requests.put_question(question));
     }
@@ -156,7 +239,11 @@ impl<S: State> Program<S> {
     fn post_status(&mut self, replica: &dyn ReplicaHandle) {
         let figures = replica.figures();
         let health = replica.health().cloned().unwrap_or_default();
-        let has_started = figures.takes_part || health.is_ready;
+        let (has_started, is_upgraded) = (figures.takes_part || health.is_ready, health.cluster.is_some());
+        if is_upgraded && self.queue.format() != Format::Cbor {
+            self.queue.is_upgraded.store(true, Ordering::Relaxed);
+            self.requests.borrow_mut().format = Format::Cbor;
+        }
         self.queue.board.post(Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -166,10 +253,34 @@ impl<S: State> Program<S> {
             open: figures.open,
             health,
         });
-        if has_started && !std::mem::replace(&mut self.is_open, true) {
-            let opening = self.queue.waiting().opening.take();
-            // If the caller has stopped waiting, the last handle is dropped here, which closes the replica.
-            opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
+        if has_started {
+            self.propose_verdicts();
+            self.open(is_upgraded);
+        }
+    }
+
+    #[inline]
+    fn propose_verdicts(&mut self) {
+        let mut requests = self.requests.borrow_mut();
+        if !requests.doubts.is_empty() {
+            let own = requests.incarnation;
+            let due = requests.doubts.take_due(own, self.system.unix_time());
+            due.into_iter().for_each(|(verdict, command)| requests.put_verdict(verdict, command));
+        }
+    }
+
+    #[inline]
+    fn open(&mut self, is_upgraded: bool) {
+        match self.opening {
+            Opening::Done => {}
+            Opening::Starting if !is_upgraded => self.opening = Opening::AwaitsUpgrade { since: self.system.unix_time() },
+            Opening::AwaitsUpgrade { since } if !is_upgraded && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
+            Opening::Starting | Opening::AwaitsUpgrade { .. } => {
+                self.opening = Opening::Done;
+                let opening = self.queue.waiting().opening.take();
+                // If the caller has stopped waiting, the last handle is dropped here, which closes the replica.
+                opening.into_iter().for_each(|opening| _ = opening.send(Ok(Log::of(self.queue.clone()))));
+            }
         }
     }
 }
@@ -206,7 +317,9 @@ impl<S: State> Embedded for Program<S> {
     }
 
     fn ends(&self) -> bool {
-        matches!(self.queue.waiting().life, Life::Closing(_))
+        let waiting = self.queue.waiting();
+        // Without the result of `open`, nothing could close the replica later.
+        matches!(waiting.life, Life::Closing(_)) || waiting.opening.as_ref().is_some_and(Sender::is_closed)
     }
 }
 

@@ -1,13 +1,39 @@
 //! Requests of this program that have no answer yet. The replica's thread owns them: the state machine answers, the queue submits.
 
 use super::command::{Record, RecordKind, parts};
+use super::panics::{CommandId, Delivery, Doubts, Verdict};
 use super::pending::Sender;
 use super::strings::Strings;
+use crate::encoding::Format;
 use crate::{Error, State};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// The memory that a request takes besides its command, roughly.
+pub(crate) const REQUEST_BYTES: usize = 128;
 
 /// A closure that reads the state and answers.
-pub(crate) type Question<S> = Box<dyn FnOnce(Result<&S, Error>) + Send>;
+pub(crate) type Question<S> = Box<dyn FnOnce(Result<&S, Error>, Answering) -> Option<Delivery> + Send>;
+
+/// When an answer is sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Answering {
+    Now,
+    Later,
+}
+
+impl Answering {
+    /// Sends the answer, or returns what does that.
+    #[inline]
+    pub(crate) fn send<T: 'static>(self, sender: Sender<T>, answer: Result<T, Error>) -> Option<Delivery> {
+        // The caller may have stopped waiting.
+        let deliver = move || _ = sender.send(answer);
+        match self {
+            Answering::Now => deliver(),
+            Answering::Later => return Some(Box::new(deliver)),
+        }
+        None
+    }
+}
 
 /// A record that is not executed yet.
 struct Part<S: State> {
@@ -30,21 +56,59 @@ pub(crate) struct Requests<S: State> {
     /// Questions that the replica does not have.
     unasked: VecDeque<u64>,
     next_question: u64,
+    /// How many commands and reads were answered.
+    pub(crate) answers: u64,
+    pub(crate) doubts: Doubts,
+    /// The format that all members can read.
+    pub(crate) format: Format,
 }
 
 impl<S: State> Requests<S> {
     pub(crate) fn new(incarnation: u64) -> Requests<S> {
         let (parts, questions, unasked) = (Strings::default(), BTreeMap::new(), VecDeque::new());
-        Requests { incarnation, parts, submitted: 0, last_submitted: 0, next_part: 1, questions, unasked, next_question: 1 }
+        Requests {
+            incarnation,
+            parts,
+            submitted: 0,
+            last_submitted: 0,
+            next_part: 1,
+            questions,
+            unasked,
+            next_question: 1,
+            answers: 0,
+            doubts: Doubts::default(),
+            format: Format::MessagePack,
+        }
+    }
+
+    /// The memory that the open requests take.
+    #[inline]
+    pub(crate) fn size(&self) -> usize {
+        self.parts.total_length() + REQUEST_BYTES * (self.parts.len() + self.questions.len())
+    }
+
+    #[inline]
+    fn put_record(&mut self, kind: RecordKind, version: u16, bytes: &[u8], answer: Option<Sender<S::Answer>>) {
+        let record = Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
+        self.parts.push(Part { number: self.next_part, answer }, |out| record.write(out));
+        self.next_part += 1;
+    }
+
+    pub(crate) fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
+        self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None);
+    }
+
+    /// Counts an answer. It depends on the outcome of all commands before it.
+    #[inline]
+    fn answering(&mut self) -> Answering {
+        self.answers += 1;
+        if self.doubts.is_empty() { Answering::Now } else { Answering::Later }
     }
 
     pub(crate) fn put_command(&mut self, version: u16, command: &[u8], answer: Sender<S::Answer>) {
         let mut answer = Some(answer);
         for (kind, bytes) in parts(command) {
-            let number = self.next_part;
-            self.next_part += 1;
-            let record = Record { kind, version, incarnation: self.incarnation, number, bytes };
-            self.parts.push(Part { number, answer: answer.take_if(|_| kind == RecordKind::Last) }, |out| record.write(out));
+            self.put_record(kind, version, bytes, answer.take_if(|_| kind == RecordKind::Last));
         }
     }
 
@@ -97,15 +161,19 @@ impl<S: State> Requests<S> {
         self.forget_before(number);
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
-            if let (Some(sender), Some(answer)) = (part.answer, answer) {
-                // The caller may have stopped waiting.
-                let _ = sender.send(answer);
+            if let (Some(sender), Some(answer)) = (part.answer, answer)
+                && let Some(delivery) = self.answering().send(sender, answer)
+            {
+                self.doubts.hold(delivery);
             }
         }
     }
 
-    /// The state of another replica was taken over, in which commands up to `last` are executed: their answers are lost.
-    pub(crate) fn took_over(&mut self, last: u64) {
+    /// The state of another replica was taken over, in which commands up to `last` are executed: their answers are lost. So are those
+    /// that wait for a verdict. `panicked` are the commands without one in that state.
+    pub(crate) fn took_over(&mut self, last: u64, panicked: &BTreeSet<CommandId>) {
+        self.doubts = Doubts::default();
+        panicked.iter().for_each(|command| self.doubts.add(*command));
         self.forget_before(last + 1);
         self.ask_again();
     }
@@ -121,8 +189,8 @@ impl<S: State> Requests<S> {
 
     /// Answers a question from the state.
     pub(crate) fn answer(&mut self, number: u64, state: &S) {
-        if let Some(question) = self.questions.remove(&number) {
-            question(Ok(state));
+        if let Some(delivery) = self.questions.remove(&number).and_then(|question| question(Ok(state), self.answering())) {
+            self.doubts.hold(delivery);
         }
     }
 
@@ -133,7 +201,8 @@ impl<S: State> Requests<S> {
                 let _ = sender.send(Err(if part.number <= self.last_submitted { Error::Unknown } else { why.clone() }));
             }
         }
-        std::mem::take(&mut self.questions).into_values().for_each(|question| question(Err(why.clone())));
+        std::mem::take(&mut self.questions).into_values().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
+        self.doubts = Doubts::default();
     }
 }
 

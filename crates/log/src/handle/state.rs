@@ -18,6 +18,10 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// not guess. See [`Config::propose_as`](crate::Config::propose_as).
     const VERSION: u16 = 1;
 
+    /// The names of fields that earlier programs have stored in the state or in commands, and that this one drops on purpose. Any other
+    /// stored field that this program does not know stops the replica.
+    const RETIRED_FIELDS: &'static [&'static str] = &[];
+
     /// Executes a command.
     fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
 }

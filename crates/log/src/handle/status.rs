@@ -69,6 +69,9 @@ impl Board {
     pub(crate) fn end(&self, why: &Error) {
         let mut posted = self.posted();
         posted.ended = Some(why.clone());
+        let status = &mut posted.status;
+        (status.takes_part, status.leads, status.leader, status.open) = (false, false, None, 0);
+        (status.health.is_ready, status.health.replicas) = (false, Arc::default());
         posted.waiting.drain(..).for_each(|waiting| _ = waiting.send(Err(why.clone())));
     }
 }

@@ -29,6 +29,12 @@ impl<T> Strings<T> {
         self.bytes.len()
     }
 
+    /// The total length of the strings.
+    #[inline]
+    pub(crate) fn total_length(&self) -> usize {
+        self.entries.front().map_or(0, |(first, _)| self.bytes.len() - (first.start - self.removed) as usize)
+    }
+
     /// Adds the string that `write` appends.
     #[inline]
     pub(crate) fn push(&mut self, value: T, write: impl FnOnce(&mut Vec<u8>)) {

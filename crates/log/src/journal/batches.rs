@@ -1,50 +1,174 @@
-//! Reads a file one batch at a time.
+//! Reads a file one batch at a time, and tells a torn last write from damage.
+//!
+//! A journal is filled with [`FILLER`] before it is used, and at least [`TRAILER`] bytes of it stay behind the last write. A crash leaves
+//! each sector of that write either written or filled. Anything else after the last valid batch is damage: zeros, garbage, the end of the
+//! file. Earlier releases fill with zeros, so in their journals a zeroed end looks like an unused one.
 
-use heardof_node::storage::{self, HEADER, Owner, VisitEntry, batch_length, visit_batch};
-use std::fs::File;
-use std::io::{self, BufReader, Read};
-use std::path::Path;
+use heardof_node::storage::{self, HEADER, Owner, Refusal, VisitEntry, batch_length, visit_batch};
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
-/// Visits the entries of a file. False: it does not consist of whole batches, and zeros after them. Then what was visited may be wrong, and
-/// [`storage::recover`] says what is.
-pub(crate) fn visit_file(owner: &Owner, path: &Path, visit: &mut VisitEntry<'_>) -> io::Result<bool> {
-    let file = File::open(path)?;
-    let length = file.metadata()?.len();
-    let mut file = BufReader::with_capacity(1 << 16, file);
+/// The content of the unused part of a journal. File systems and disks produce 0x00 and 0xff when they lose data.
+pub(crate) const FILLER: u8 = 0xf5;
+/// How many bytes of filler follow every write.
+pub(crate) const TRAILER: usize = 8;
+/// The smallest unit that a disk writes atomically.
+const SECTOR: usize = 512;
+/// The magic number and the length, with which a batch begins.
+const BATCH_HEAD: usize = 8;
+const MAGIC: &[u8] = b"BTCH";
+const CHECKSUM: usize = 4;
+
+/// What follows the last valid batch of a journal.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Tail {
+    /// Filler, perhaps after a torn write. No durable batch is missing.
+    Filled,
+    /// Zeros or other bytes from this offset on. That is a possible end only for a journal of an earlier release.
+    Unfilled { at: usize },
+    /// The file ends within a batch that begins at this offset.
+    Truncated { at: usize },
+}
+
+/// Visits the entries of the valid batches at the beginning of a file. Returns where they end; 0 if the header is not that of `owner`.
+pub(super) fn visit_batches(owner: &Owner, file: impl Read, length: u64, visit: &mut VisitEntry<'_>) -> io::Result<u64> {
+    let mut file = BufReader::with_capacity(length.min(1 << 16) as usize, file);
     let mut batch = vec![0; HEADER];
     if length < HEADER as u64 {
-        return Ok(false);
+        return Ok(0);
     }
     file.read_exact(&mut batch)?;
     if batch != storage::create(owner).0 {
-        return Ok(false);
+        return Ok(0);
     }
     let (mut at, mut number) = (HEADER as u64, 0);
-    while length - at >= 8 {
-        let mut head = [0; 8];
+    while length - at >= BATCH_HEAD as u64 {
+        let mut head = [0; BATCH_HEAD];
         file.read_exact(&mut head)?;
-        let Some(size) = batch_length(head).filter(|size| *size as u64 <= length - at) else {
-            return Ok(head == [0; 8] && is_zero(&mut file)?);
-        };
+        let Some(size) = batch_length(head).filter(|size| *size as u64 <= length - at) else { break };
         batch.resize(size, 0);
-        batch[..8].copy_from_slice(&head);
-        file.read_exact(&mut batch[8..])?;
+        batch[..BATCH_HEAD].copy_from_slice(&head);
+        file.read_exact(&mut batch[BATCH_HEAD..])?;
         if !visit_batch(&batch, number, visit) {
-            return Ok(false);
+            break;
         }
         (at, number) = (at + size as u64, number + 1);
     }
-    is_zero(&mut file)
+    Ok(at)
 }
 
-/// Whether nothing but zeros follows.
-fn is_zero(file: &mut impl Read) -> io::Result<bool> {
-    let mut part = vec![0; 1 << 16];
-    loop {
-        match file.read(&mut part)? {
-            0 => return Ok(true),
-            count if part[..count].iter().any(|byte| *byte != 0) => return Ok(false),
-            _ => {}
+/// Visits the entries of a journal. If it is refused, they must not be used.
+pub(super) fn visit_journal(owner: &Owner, mut file: impl Read + Seek, visit: &mut VisitEntry<'_>) -> io::Result<Result<Tail, Refusal>> {
+    let length = file.seek(SeekFrom::End(0))?;
+    file.rewind()?;
+    let at = visit_batches(owner, &mut file, length, visit)? as usize;
+    let mut rest = vec![];
+    file.seek(SeekFrom::Start(at as u64))?;
+    file.read_to_end(&mut rest)?;
+    if is_all(&rest, 0) {
+        return Ok(Ok(Tail::Unfilled { at }));
+    }
+    if at == 0 && is_all(&rest[..rest.len().min(HEADER)], 0) {
+        // An earlier release may have torn the first write of a journal. No batch can follow that.
+        let damaged = Refusal::Damaged { at, why: "the header is zeroed" };
+        return Ok(if has_valid_batch(&rest) { Err(damaged) } else { Ok(Tail::Unfilled { at }) });
+    }
+    if at == 0 || !is_all(&rest, FILLER) {
+        // This finds a foreign header, a flipped bit, and valid batches after an invalid one.
+        let mut whole = vec![];
+        file.rewind()?;
+        file.read_to_end(&mut whole)?;
+        if let Err(refusal) = storage::recover(owner, &whole) {
+            return Ok(Err(refusal));
+        }
+    }
+    Ok(Ok(tail(at, &rest)))
+}
+
+fn is_all(bytes: &[u8], byte: u8) -> bool {
+    // Without an early exit, the loop over a chunk is vectorised.
+    bytes.chunks(4096).all(|chunk| chunk.iter().fold(0, |differs, found| differs | (found ^ byte)) == 0)
+}
+
+fn has_valid_batch(bytes: &[u8]) -> bool {
+    let is_valid = |rest: &[u8]| {
+        let batch = rest.get(..batch_length(*rest.first_chunk()?)?)?;
+        let number = u64::from_le_bytes(*batch[BATCH_HEAD..].first_chunk()?);
+        (number > 0 && visit_batch(batch, number, &mut |_, _, _| ())).then_some(())
+    };
+    (0..bytes.len()).any(|at| is_valid(&bytes[at..]).is_some())
+}
+
+/// Classifies `rest`, which begins at offset `at` of its file and not with a valid batch.
+fn tail(at: usize, rest: &[u8]) -> Tail {
+    let Some(head) = rest.first_chunk::<BATCH_HEAD>().filter(|_| at > 0) else { return Tail::Truncated { at } };
+    let has_unwritten_sector = |bytes: &[u8]| {
+        let (first, others) = bytes.split_at((SECTOR - at % SECTOR).min(bytes.len()));
+        std::iter::once(first).chain(others.chunks(SECTOR)).any(|sector| is_all(sector, FILLER))
+    };
+    if has_unwritten_sector(head) && head.iter().zip(MAGIC).all(|(found, magic)| found == magic || *found == FILLER) {
+        return Tail::Filled;
+    }
+    let Some(length) = batch_length(*head) else { return Tail::Unfilled { at } };
+    let Some((batch, after)) = rest.split_at_checked(length) else { return Tail::Truncated { at } };
+    let is_torn = has_unwritten_sector(batch) || is_all(&batch[length - CHECKSUM..], FILLER);
+    if is_torn && after.get(..TRAILER).is_some_and(|trailer| is_all(trailer, FILLER)) { Tail::Filled } else { Tail::Unfilled { at } }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_core::Pid;
+    use std::io::Cursor;
+
+    fn owner() -> Owner {
+        Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) }
+    }
+
+    /// A journal with three batches, the last of `size` bytes, and the range of that one.
+    fn journal(padding: usize, size: usize) -> (Vec<u8>, std::ops::Range<usize>) {
+        let (mut bytes, mut log) = storage::create(&owner());
+        let mut start = 0;
+        for size in [10, padding, size] {
+            log.put_parts(7, None, &[&vec![3; size]]);
+            start = bytes.len();
+            bytes.extend(log.seal().expect("there is an entry"));
+        }
+        let last = start..bytes.len();
+        bytes.resize(last.end + 600, FILLER);
+        (bytes, last)
+    }
+
+    /// How many entries a replica would start with.
+    fn accepted(bytes: &[u8]) -> Option<usize> {
+        let mut count = 0;
+        let tail = visit_journal(&owner(), Cursor::new(bytes), &mut |_, _, _| count += 1).expect("memory can be read");
+        (tail == Ok(Tail::Filled)).then_some(count)
+    }
+
+    #[test]
+    fn every_torn_write_is_dropped() {
+        for padding in 0..SECTOR {
+            let (whole, last) = journal(padding, 700);
+            assert_eq!(accepted(&whole), Some(3));
+            let sectors = last.start / SECTOR..last.end.div_ceil(SECTOR);
+            for unwritten in 1..1 << sectors.len() {
+                let mut bytes = whole.clone();
+                last.clone().filter(|at| unwritten >> (at / SECTOR - sectors.start) & 1 == 1).for_each(|at| bytes[at] = FILLER);
+                assert_eq!(accepted(&bytes), Some(if bytes == whole { 3 } else { 2 }), "padding {padding}, sectors {unwritten:b}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_loss_of_written_bytes_is_refused() {
+        let (whole, last) = journal(400, 100);
+        for at in 0..last.end {
+            assert_eq!(accepted(&whole[..at]), None, "truncated at {at}");
+            for (lost, length) in [(0, 4), (0, SECTOR), (0, whole.len()), (0xff, SECTOR)] {
+                let mut bytes = whole.clone();
+                bytes.iter_mut().skip(at).take(length).for_each(|byte| *byte = lost);
+                assert!(bytes == whole || accepted(&bytes).is_none(), "{length} bytes of {lost} at {at}");
+            }
         }
     }
 }

@@ -5,7 +5,7 @@
 //!                                          └ none: the log does not go back so far ──► a snapshot, see `super::snapshots`
 //! ```
 
-use super::{QUIET, RETAINED, Replica, WINDOW};
+use super::{QUIET, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -67,8 +67,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer of all of it. Twice as much is kept while
     /// another replica takes a snapshot, and needs what follows it.
-    pub(crate) fn retain_for(&mut self, state_bytes: u64, is_sent: bool) {
-        self.log.retained = RETAINED.max((state_bytes / SHARE) as usize) << usize::from(is_sent);
+    pub(crate) fn retain_for(&mut self, min_bytes: u64, state_bytes: u64, is_sent: bool) {
+        self.log.retained = (min_bytes.max(state_bytes / SHARE) as usize) << usize::from(is_sent);
     }
 
     /// Another replica has sent what a slot has decided.
@@ -102,9 +102,9 @@ mod tests {
         let slot = vec![0; 1 << 16];
         for (state, is_sent, retained) in [(0, false, 64), (800, false, 100), (0, true, 128)] {
             let mut replica = Replica::new(heardof_core::Pid::new(0), 1, 7, Plain::default());
-            replica.retain_for(state * MB, is_sent);
+            replica.retain_for(crate::replica::RETAINED as u64, state * MB, is_sent);
             replica.applied = 160 * 16;
-            (0..replica.applied).for_each(|_| replica.log.push(&slot));
+            (0..replica.applied).for_each(|_| replica.log.push(&slot, None));
             let serves = |megabytes: u64| replica.log_from(replica.applied - 16 * megabytes).is_some();
             assert!(serves(retained * 8 / 10) && !serves(retained * 11 / 10), "a state of {state} MB");
         }

@@ -40,7 +40,11 @@ pub(super) struct Commands {
     pub(super) has_first: bool,
     /// No command is forwarded: the replica is about to take the state of another one, which would not contain the answers.
     pub(super) on_hold: bool,
+    /// Commands were forwarded while this replica did not vote, and so to any replica instead of the leader.
+    pub(super) are_misrouted: bool,
     pub(super) retry: Retry,
+    /// Memory for records that are put together, used again and again.
+    pub(super) scratch: Vec<u8>,
 }
 
 impl fmt::Debug for Commands {
@@ -126,8 +130,8 @@ impl Commands {
     }
 
     /// Removes applied commands, as `sessions` have them for the `own` incarnation. `again`: the others count as not sent.
-    fn remove_applied(&mut self, (sessions, own): (&Sessions, usize), again: bool, scratch: &mut Vec<u8>) {
-        let (mut kept, mut sent) = (std::mem::take(scratch), 0);
+    fn remove_applied(&mut self, (sessions, own): (&Sessions, usize), again: bool) {
+        let (mut kept, mut sent) = (std::mem::take(&mut self.scratch), 0);
         kept.clear();
         kept.shrink_to(MAX_ROOM);
         self.open = 0;
@@ -140,7 +144,7 @@ impl Commands {
                 sent = if was_sent && !again { kept.len() } else { sent };
             }
         }
-        *scratch = std::mem::replace(&mut self.records, kept);
+        self.scratch = std::mem::replace(&mut self.records, kept);
         (self.sent, self.compacted, self.open_bytes) = (sent, self.records.len(), self.records.len());
     }
 }
@@ -149,13 +153,13 @@ impl<S: StateMachine> Replica<S> {
     /// Removes own commands that are applied.
     pub(super) fn remove_applied(&mut self) {
         let own = self.sessions.of(self.incarnation);
-        self.commands.remove_applied((&self.sessions, own), false, &mut self.scratch);
+        self.commands.remove_applied((&self.sessions, own), false);
     }
 
     /// Has all own commands sent again that are not applied.
     pub(super) fn send_again(&mut self) {
         self.commands.resent_for = if self.leader() == self.me { self.proposals.next } else { self.applied + WINDOW };
         let own = self.sessions.of(self.incarnation);
-        self.commands.remove_applied((&self.sessions, own), true, &mut self.scratch);
+        self.commands.remove_applied((&self.sessions, own), true);
     }
 }

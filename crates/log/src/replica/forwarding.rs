@@ -176,6 +176,7 @@ impl<S: StateMachine> Replica<S> {
         } else {
             ForwardReason::Propose
         };
+        self.commands.are_misrouted |= !self.is_member();
         Some((to, reason, self.incarnation, self.commands.send(MOST - ORIGIN_LENGTH)))
     }
 

@@ -7,6 +7,7 @@
 //! ```
 
 use super::RETAINED;
+use super::integrity::History;
 use crate::batch::Batch;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -89,6 +90,8 @@ impl Decisions {
 /// Slots lie one after the other in blocks that are all as long, and are used again. Were each in memory of its own, what has to live longer would come between them, and the
 /// room that they leave when they go would suit nothing that comes later.
 const BLOCK: usize = 1 << 20;
+/// Blocks are smaller where fewer than this many would be retained.
+const MIN_BLOCKS: usize = 16;
 
 /// What the last applied slots have decided, as bytes, for followers that are behind.
 pub(super) struct Log {
@@ -109,6 +112,8 @@ struct Block {
     bytes: Vec<u8>,
     /// Where each slot ends.
     ends: Vec<u32>,
+    /// The hash of the log before each slot.
+    histories: Vec<History>,
 }
 
 impl Log {
@@ -118,22 +123,37 @@ impl Log {
     }
 
     /// One more. The oldest ones go when there are more bytes than are to be kept without them.
-    pub(super) fn push(&mut self, slot: &[u8]) {
-        if self.blocks.back().is_none_or(|last| last.bytes.len() + slot.len() > BLOCK) {
+    pub(super) fn push(&mut self, slot: &[u8], before: History) {
+        let block = BLOCK.min(self.retained / MIN_BLOCKS);
+        if self.blocks.back().is_none_or(|last| last.bytes.len() + slot.len() > block) {
             let mut next = Block::default();
-            while self.blocks.len() > self.retained / BLOCK {
+            while self.blocks.len() > self.retained / block {
                 next = self.blocks.pop_front().expect("there are some");
                 self.slots -= next.ends.len();
                 next.bytes.clear();
                 next.ends.clear();
+                next.histories.clear();
             }
-            next.bytes.reserve_exact(BLOCK.max(slot.len()));
+            next.bytes.reserve_exact(block.max(slot.len()));
             self.blocks.push_back(next);
         }
         let last = self.blocks.back_mut().expect("it was just made");
         last.bytes.extend_from_slice(slot);
         last.ends.push(last.bytes.len() as u32);
+        last.histories.push(before);
         self.slots += 1;
+    }
+
+    /// The hash of the log without its last `back` slots, if these are retained.
+    pub(super) fn history_before(&self, back: u64) -> History {
+        let mut back = usize::try_from(back).ok()?;
+        for block in self.blocks.iter().rev() {
+            match block.histories.len().checked_sub(back) {
+                Some(k) => return block.histories[k],
+                None => back -= block.histories.len(),
+            }
+        }
+        None
     }
 
     /// All but the first `count`.
@@ -165,12 +185,14 @@ mod tests {
         let (mut log, mut all) = (Log::default(), vec![]);
         for k in 0..2200u32 {
             let slot = vec![k as u8; (k as usize).wrapping_mul(7919) % 70_000];
-            log.push(&slot);
+            log.push(&slot, std::num::NonZeroU64::new(k.into()));
             all.push(slot);
             if k % 97 == 0 || k > 2190 {
                 let kept = &all[all.len() - log.len()..];
                 let bytes: usize = kept.iter().map(Vec::len).sum();
                 assert!(log.len() == all.len() || (RETAINED - 5 * BLOCK..=RETAINED + BLOCK).contains(&bytes), "{bytes} bytes");
+                let oldest = [0, 1].map(|more| log.history_before(kept.len() as u64 + more).map_or(0, u64::from));
+                assert_eq!(oldest, [(all.len() - kept.len()) as u64, 0]);
                 for skipped in [0, 1, kept.len() / 2, kept.len() - 1, kept.len()] {
                     assert!(log.skip(skipped).eq(&kept[skipped..]), "slot {k}, without the first {skipped}");
                 }

@@ -77,6 +77,7 @@ impl<S: StateMachine> Replica<S> {
             || !self.forwarded.to_propose.is_empty()
             || self.proposals.empty_slots > 0
             || self.membership.proposed.is_some()
+            || self.membership.proposed_charter.is_some()
             || self.leadership.successor.is_some()
     }
 
@@ -86,14 +87,16 @@ impl<S: StateMachine> Replica<S> {
         slot < self.applied + WINDOW
             && self.proposals.bytes < MOST_OPEN
             && self.leader_of(slot) == self.me
-            && self.recovery.participation.includes(slot)
+            && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
-            && self.knows_epoch()
     }
 
-    /// The batch for this slot: a change of the replicas, the next leader, or commands.
+    /// The batch for this slot: the charter, a change of the replicas, the next leader, or commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
+        if let Some(charter) = self.membership.proposed_charter.take() {
+            return Batch::with_text(incarnation, number, &charter);
+        }
         if let Some(members) = self.membership.proposed.take() {
             // If the slot decides something else, the change has to be asked for again.
             return Batch::change(incarnation, number, &members);
@@ -112,7 +115,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn next_commands(&mut self, slot: u64) -> Batch {
-        let mut records = std::mem::take(&mut self.scratch);
+        let mut records = std::mem::take(&mut self.commands.scratch);
         records.clear();
         records.shrink_to(MAX_ROOM);
         records.resize(HEADER, 0);
@@ -128,7 +131,7 @@ impl<S: StateMachine> Replica<S> {
         records.extend_from_slice(own);
         self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
         let batch = Batch::filled(&mut records, self.incarnation, self.proposals.number, None, self.clock.time);
-        self.scratch = records;
+        self.commands.scratch = records;
         batch
     }
 }

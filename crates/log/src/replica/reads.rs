@@ -191,7 +191,9 @@ impl<S: StateMachine> Replica<S> {
         for record in Records(&asked) {
             let Record::Command { session, bytes, .. } = record else { continue };
             let from = self.answers.bytes.len();
-            self.machine.read(bytes, &mut self.answers.bytes);
+            if !self.answers.is_dropped(session) {
+                self.machine.read(bytes, &mut self.answers.bytes);
+            }
             self.answers.push(session, self.commands.next_number(session), from);
             self.reads.sessions[session as usize].reads -= 1;
         }

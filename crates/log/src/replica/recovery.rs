@@ -12,6 +12,7 @@ use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
+use crate::standing::Standing;
 use heardof_algorithms::SlotVoting;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
@@ -138,37 +139,39 @@ impl<S: StateMachine> Replica<S> {
         replica
     }
 
-    /// Restores a replica from its stored state; `None` if the snapshot does not belong to this state machine.
+    /// Restores a replica from its stored state; `None` if this state machine cannot read the snapshot or a command.
     pub fn recovered(me: Pid, n: usize, incarnation: u64, machine: S, past: Past) -> Option<Replica<S>> {
-        Replica::new(me, n, incarnation, machine).with_past(past)
+        let mut replica = Replica::new(me, n, incarnation, machine);
+        // A single replica has no other one to ask where it may vote.
+        let votes_from = past.votes_from.or((n == 1).then_some(0));
+        if let Some(snapshot) = &past.snapshot {
+            replica.restore(snapshot)?;
+        }
+        replica.resume_from(Past { votes_from, ..past }, Standing::default());
+        (!replica.has_failed()).then_some(replica)
     }
 
-    /// The same for a replica that may have the state of the snapshot already.
-    pub(crate) fn with_past(mut self, past: Past) -> Option<Replica<S>> {
+    /// Takes what the journals hold. The replica has the state of the snapshot already.
+    pub(crate) fn resume_from(&mut self, past: Past, standing: Standing) {
         // Nothing is reserved for this incarnation yet.
         self.voting.reserve(0);
         self.recovery.led_before = past.reserved;
-        self.recovery.participation = match past.votes_from {
-            Some(first) => Participation::From(first),
-            // There is no other replica to ask.
-            None if self.membership.n == 1 => Participation::From(0),
-            None => Participation::Unknown,
-        };
         self.recovery.incarnations = past.lives;
-        if let Some(snapshot) = past.snapshot {
-            self.restore(&snapshot)?;
-        }
         // Votes of a later epoch, too: this replica may have to find out again that there is one.
         self.recovery.votes = past.votes;
         self.replay(past.decided);
+        // After the replay: the last mark has taken all changes of members in it into account.
+        self.recovery.participation = past.votes_from.map_or(Participation::Unknown, Participation::From);
+        self.restore_standing(standing);
         self.recall();
-        Some(self)
     }
 
     /// Applies what an earlier incarnation had applied, as far as nothing is missing, through all epochs. Other replicas know the rest.
     pub(crate) fn replay(&mut self, mut decided: BTreeMap<u64, Batch>) {
         self.decisions.remember(decided.split_off(&self.applied));
-        while let Some(batch) = self.decisions.next(self.applied) {
+        while !self.has_failed()
+            && let Some(batch) = self.decisions.next(self.applied)
+        {
             self.apply(&batch);
         }
         self.membership.epoch = self.membership.members.epoch;
@@ -195,6 +198,7 @@ impl<S: StateMachine> Replica<S> {
         self.applied += SKIPPED.0;
         self.recovery = Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
         self.membership.members = Members { epoch, list: vec![own] };
+        self.membership.standing.ticket = None;
         self.leadership.begin_epoch(self.applied);
         kept
     }
@@ -215,6 +219,11 @@ impl<S: StateMachine> Replica<S> {
     /// all but a window before; and the last incarnation of this replica took part in no slot beyond the window after.
     pub fn take_part_beyond(&mut self, applied: u64) {
         self.recovery.participation = Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
+    }
+
+    /// An earlier replica of this name may have voted anywhere, so the others have to be asked again.
+    pub(crate) fn forget_place(&mut self) {
+        self.recovery.participation = Participation::Unknown;
     }
 
     /// Whether this replica knows the first slot in which it may vote.

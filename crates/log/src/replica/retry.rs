@@ -35,6 +35,11 @@ pub(super) struct Retry {
 impl<S: StateMachine> Replica<S> {
     /// Sends all own commands again, through another replica, if the oldest has not been applied for long. `now` is how long this replica has been awake.
     pub(super) fn retry_lost(&mut self, now: u64, patience: u64) {
+        if self.commands.are_misrouted && self.is_member() {
+            // If this replica leads, nothing else would show that they are lost.
+            self.commands.are_misrouted = false;
+            self.send_again();
+        }
         let retry = &mut self.commands.retry;
         let timeouts = retry.timeouts.clamp(LOST.0, LOST.1);
         if let Route::Through { since, .. } = retry.route

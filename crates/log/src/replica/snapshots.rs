@@ -1,10 +1,22 @@
 //! Snapshots: all that is applied, for a replica that is further behind than the log goes back, and for the disk.
 //!
 //! `applied slots │ time │ terms │ sessions │ members │ the state of the machine`
+//!
+//! The members are text. Once the cluster has a charter, four lines come before them, which earlier releases refuse:
+//!
+//! ```text
+//!   head 2
+//!   cluster ID FOUNDER..
+//!   history HASH            0 if the slot with the charter is not applied
+//!   removed LIFE..
+//! ```
 
 use super::Replica;
+use super::integrity::History;
 use super::leadership::Term;
 use super::log::Log;
+use crate::cluster::Charter;
+use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::members::Members;
@@ -12,6 +24,8 @@ use crate::sessions::{LastCommands, Sessions};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+const FORMAT: &str = "head 2\n";
 
 /// What a snapshot holds besides the state of the machine.
 struct Head {
@@ -21,6 +35,9 @@ struct Head {
     terms: Vec<Term>,
     sessions: Sessions,
     members: Members,
+    charter: Option<Charter>,
+    history: History,
+    removed: Vec<u64>,
 }
 
 impl Head {
@@ -42,9 +59,18 @@ impl Head {
             })
             .collect::<Option<_>>()?;
         let length = word()?;
-        let (members, state) = rest.split_at_checked(length as usize)?;
-        let members = Members::parse(std::str::from_utf8(members).ok()?)?;
-        Some((Head { applied, time, terms, sessions: Sessions(sessions), members }, state))
+        let (text, state) = rest.split_at_checked(length as usize)?;
+        let (mut text, mut charter, mut history, mut removed) = (std::str::from_utf8(text).ok()?, None, None, vec![]);
+        if let Some(extended) = text.strip_prefix(FORMAT) {
+            let [cluster, hash, lives, members] = extended.splitn(4, '\n').collect::<Vec<_>>()[..] else { return None };
+            (text, charter) = (members, Some(cluster.parse().ok()?));
+            history = std::num::NonZeroU64::new(hash.strip_prefix("history ")?.parse().ok()?);
+            removed = lives.strip_prefix("removed")?.split_whitespace().map(|life| life.parse().ok()).collect::<Option<_>>()?;
+        }
+        Some((
+            Head { applied, time, terms, sessions: Sessions(sessions), members: Members::parse(text)?, charter, history, removed },
+            state,
+        ))
     }
 }
 
@@ -100,33 +126,54 @@ impl<S: StateMachine> Replica<S> {
             put(numbers.len() as u64);
             numbers.iter().for_each(|last| put((*last).into()));
         }
-        let members = self.membership.members.to_string();
+        let mut members = self.membership.members.to_string();
+        if let Some(charter) = self.charter() {
+            let history = self.integrity.history.map_or(0, u64::from);
+            let removed: String = self.membership.removed.iter().map(|life| format!(" {life}")).collect();
+            members = format!("{FORMAT}{charter}\nhistory {history}\nremoved{removed}\n{members}");
+        }
         put(members.len() as u64);
         head.extend_from_slice(members.as_bytes());
         head
     }
 
     /// Takes the state of another replica, if that has applied more. Returns the sessions of own clients some of whose commands were executed meanwhile: their
-    /// answers are lost. `None`: it is no snapshot.
+    /// answers are lost. `None`: the snapshot cannot be read, or contradicts what this replica has applied; then the replica has stopped.
     pub fn restore(&mut self, snapshot: &[u8]) -> Option<Vec<u32>> {
         self.take_state(snapshot, |machine, state| machine.restore(state))
     }
 
-    /// The same for a state that was read already, and what came before it.
-    pub(crate) fn adopt(&mut self, head: &[u8], reader: Box<dyn SnapshotReader>) -> Option<Vec<u32>> {
-        self.take_state(head, |machine, rest| rest.is_empty() && machine.adopt(reader))
+    /// The same for a state that was read already, and what came before it. `is_readable`: the reader has taken all of it.
+    pub(crate) fn adopt(&mut self, head: &[u8], reader: Box<dyn SnapshotReader>, is_readable: bool) -> Option<Vec<u32>> {
+        // The machine gets an unsuccessful reader, too, so that it can report the cause.
+        self.take_state(head, |machine, rest| rest.is_empty() && machine.adopt(reader) && is_readable)
     }
 
     fn take_state(&mut self, snapshot: &[u8], restore: impl FnOnce(&mut S, &[u8]) -> bool) -> Option<Vec<u32>> {
-        let (Head { applied, time, terms, sessions, members }, state) = Head::read(snapshot)?;
+        let Some((Head { applied, time, terms, sessions, members, charter, history, removed }, state)) = Head::read(snapshot) else {
+            self.fail_machine(MachineStep::ReadSnapshot);
+            return None;
+        };
         if applied <= self.applied {
             return Some(vec![]);
         }
-        self.catch_up.skip(self.applied, applied);
-        self.decisions.skip(self.applied, applied - self.applied);
+        charter.into_iter().for_each(|charter| self.adopt_charter(charter));
+        if !sessions.include(&self.sessions) && !injected(Bug::ConflictIgnored) {
+            self.fail(ReplicaError::Conflict { slot: self.applied });
+        }
+        if !self.has_failed() && !restore(&mut self.machine, state) && !injected(Bug::RestoreUnchecked) {
+            self.fail_machine(MachineStep::ReadSnapshot);
+        }
+        if self.has_failed() {
+            return None;
+        }
+        let before = self.applied;
+        self.catch_up.skip(before, applied);
+        self.decisions.skip(before, applied - before);
         (self.applied, self.sessions, self.log, self.clock.log) = (applied, sessions, Log::default(), time);
+        (self.integrity.history, self.membership.removed) = (history, removed);
         self.leadership.set_terms(terms);
-        self.membership.members = members;
+        self.set_members(members, before);
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands.sessions().into_iter().for_each(|session| *unanswered.entry(session).or_default() += 1);
@@ -134,9 +181,8 @@ impl<S: StateMachine> Replica<S> {
         self.commands.sessions().into_iter().for_each(|session| *unanswered.entry(session).or_default() -= 1);
         unanswered.retain(|_, count| *count > 0);
         unanswered.keys().for_each(|session| self.forget_reads(*session));
-        let restored = restore(&mut self.machine, state);
         self.machine.time(time);
         self.advance();
-        restored.then(|| unanswered.into_keys().collect())
+        Some(unanswered.into_keys().collect())
     }
 }

@@ -73,11 +73,7 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
         if self.is_decided(slot) {
             return Join::Finished;
         }
-        if slot >= self.applied + WINDOW && !injected(Bug::WindowIgnored)
-            || !self.recovery.participation.includes(slot)
-            || !self.knows_epoch()
-            || self.is_void(slot)
-        {
+        if slot >= self.applied + WINDOW && !injected(Bug::WindowIgnored) || !self.may_vote_in(slot) || self.is_void(slot) {
             // The leader of the slot is not known here, or this replica may have voted in it.
             self.catch_up.is_behind = true;
             return Join::No;
@@ -141,7 +137,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn open_slot(&mut self, slot: u64, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let may_lead = self.voting.may_lead(slot) || self.leader_of(slot) != self.me;
         // Other replicas may have spoken of slots beyond the window.
-        let is_open_to_all = slot < self.applied + WINDOW && self.recovery.participation.includes(slot) && self.knows_epoch();
+        let is_open_to_all = slot < self.applied + WINDOW && self.may_vote_in(slot);
         if !self.is_decided(slot) && node.status(slot).is_none() && is_open_to_all && may_lead && !self.is_void(slot) {
             self.enter(slot, self.leadership.candidacy.clone(), node, now);
         }

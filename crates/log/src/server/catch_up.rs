@@ -4,13 +4,14 @@
 
 use super::connections::Connections;
 use super::messages::{FOLLOW, frame, kind};
-use super::transfer::{SILENT, StateReceiver, free};
+use super::transfer::{Received, SILENT, StateReceiver};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::network::Network;
 use crate::snapshot::{Incoming, SnapshotId};
-use heardof_net::{ClientId, Clients};
+use heardof_net::ClientId;
 
 /// How long a replica that is behind waits for an answer before it asks the next one, in nanoseconds.
 const ASK_AGAIN: u64 = 100_000_000;
@@ -112,11 +113,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// This replica is to be asked for the log in this turn.
     fn ask_for_log(&mut self, source: usize) {
-        (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) = (source, self.now + ASK_AGAIN, true);
+        (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) = (source, self.now + ASK_AGAIN + self.timing.round_trip, true);
     }
 
     /// Sends the question for the log, if it is due.
-    pub(super) fn send_question(&mut self, clients: &mut Clients) {
+    pub(super) fn send_question(&mut self, clients: &mut impl Network) {
         if std::mem::take(&mut self.catch_up.is_due)
             && let Some(link) = self.lively_link(self.catch_up.source, clients)
         {
@@ -128,7 +129,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// A replica has sent what a slot has decided.
     pub(super) fn learn(&mut self, slot: u64, batch: Batch) {
         self.replica.learn(slot, batch);
-        (self.catch_up.learns, self.catch_up.ask_at) = (true, self.now + ASK_AGAIN);
+        (self.catch_up.learns, self.catch_up.ask_at) = (true, self.now + ASK_AGAIN + self.timing.round_trip);
     }
 
     /// A replica has sent all that it had to send. If that was something, there may be more. Before all of it is here, the same would come again.
@@ -145,9 +146,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Whether there is, or will soon be, something in memory that is as long as the state.
-    pub(super) fn has_snapshot(&self) -> bool {
-        self.outgoing.is_there() || self.catch_up.fetch.is_some() || self.has_others() && self.now < SETTLED
+    /// Whether a snapshot for the disk should wait: something else as large as the state is in memory, or may be soon. During a rolling
+    /// upgrade it waits, too, so that it is written in the new format.
+    pub(super) fn postpones_snapshot(&self) -> bool {
+        let is_upgrading = self.peers.identity.is_upgrading();
+        self.outgoing.is_there() || self.catch_up.fetch.is_some() || self.has_others() && self.now < SETTLED || is_upgrading
     }
 
     /// Another replica, which was asked for the log, has a snapshot as of this slot.
@@ -173,12 +176,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn offered_stream(&mut self, from: ClientId, slot: u64, body: &[u8]) -> Option<()> {
         let (id, head) = body.split_first_chunk()?;
         let (id, head) = (u64::from_le_bytes(*id), u64::from_le_bytes(head.try_into().ok()?));
-        let (on_event, reader) = (self.events.on_event, self.replica.machine().snapshot_reader());
+        let (on_event, env, reader) = (self.events.on_event, self.env.clone(), self.replica.machine().snapshot_reader());
         let Some((fetch, source)) = self.fetch_from(from, slot) else { return Some(()) };
         match &mut fetch.coming {
             Coming::Stream(receiver) if (receiver.id, receiver.slot) == (id, slot) => receiver.ask_again(),
             other => {
-                *other = Coming::Stream(StateReceiver::new(slot, id, head, reader));
+                *other = Coming::Stream(StateReceiver::new(&env, slot, id, head, reader));
                 on_event(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
             }
         }
@@ -242,7 +245,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// This replica has the state of another one. The clients of these sessions have commands in it whose answers are lost.
     fn has_state(&mut self, unanswered: Option<Vec<u32>>) {
-        let unanswered = unanswered.expect("the snapshot must come from a replica with the same state machine");
+        // Otherwise the replica has failed.
+        let Some(unanswered) = unanswered else { return };
         let Server { connections: Connections { by_session, hang_up, .. }, embedded, .. } = self;
         let clients = unanswered.into_iter().map(|session| by_session.get(session));
         hang_up.extend(clients.filter(|client| !embedded.as_mut().is_some_and(|sessions| sessions.forget(*client))));
@@ -250,11 +254,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Asks for more of the state that this replica needs, or for one from another replica.
-    pub(super) fn fetch_more(&mut self, clients: &mut Clients) {
+    pub(super) fn fetch_more(&mut self, clients: &mut impl Network) {
         let applied = self.replica.applied();
         let Some(fetch) = self.catch_up.fetch.take_if(|fetch| fetch.coming.slot().is_none_or(|slot| slot > applied)) else {
             // The log has brought more.
-            return free(self.catch_up.fetch.take());
+            return self.env.free(self.catch_up.fetch.take());
         };
         let Some(mut fetch) = self.end_stream(fetch) else { return };
         if self.now >= fetch.silent_at {
@@ -304,11 +308,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         if let Coming::Stream(receiver) = fetch.coming {
             match receiver.into_state() {
-                Some((head, reader)) => {
-                    let unanswered = self.replica.adopt(&head, reader);
+                Some(Received { head, reader, is_readable, .. }) => {
+                    let unanswered = self.replica.adopt(&head, reader, is_readable);
                     self.has_state(unanswered);
                 }
-                None => self.events.emit(&Event::warn("snapshot").with("why", "the received state is incomplete or invalid")),
+                None => self.events.emit(&Event::warn("snapshot").with("why", "its digest differs from the offered one")),
             }
         }
         self.ask_for_log(fetch.source);

@@ -2,12 +2,11 @@
 //!
 //! Without such a majority no state is known to be the right one, so the replicas warn and go on.
 
-use super::transfer::free;
 use super::{Protocol, Server};
-use crate::{Event, StateMachine, problem};
-use heardof_net::NetError;
+use crate::environment::Job;
+use crate::error::ReplicaError;
+use crate::{Event, StateMachine};
 use std::collections::{BTreeMap, VecDeque};
-use std::thread::JoinHandle;
 
 /// How many digests are kept for replicas that take longer.
 const KEPT: usize = 8;
@@ -15,7 +14,7 @@ const KEPT: usize = 8;
 #[derive(Default)]
 pub(super) struct Comparison {
     /// The digest that a thread is computing, and its slot.
-    running: Option<(u64, JoinHandle<u64>)>,
+    running: Option<(u64, Job<u64>)>,
     /// Slots and digests, the oldest first.
     own: VecDeque<(u64, u64)>,
     /// Those of the others, by process id.
@@ -25,7 +24,7 @@ pub(super) struct Comparison {
     /// The last slot at which a majority had this state.
     pub(super) verified: Option<u64>,
     /// A slot at which a majority had the same other state.
-    pub(super) outvoted: Option<u64>,
+    outvoted: Option<u64>,
 }
 
 impl Comparison {
@@ -64,18 +63,6 @@ impl Comparison {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// The error with which an outvoted replica ends. Its folder is marked, so that a restart does not serve the same state again.
-    #[cold]
-    pub(super) fn diverged(&self, slot: u64) -> NetError {
-        self.events.emit(&Event::warn("diverged").with("slot", slot));
-        let mut why =
-            format!("the state differs from that of a majority at slot {slot}; start the replica with an empty folder to take theirs");
-        if let Some(Err(error)) = self.disk.as_ref().map(|disk| disk.condemn(&why)) {
-            why += &format!(" (the folder cannot be marked: {error})");
-        }
-        problem(self.name(self.me.index()), why)
-    }
-
     pub(super) fn compare_states(&mut self) {
         let Comparison { running, own, .. } = &mut self.comparison;
         if let Some((slot, thread)) = running.take_if(|(_, thread)| thread.is_finished()) {
@@ -83,11 +70,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             own.drain(..own.len().saturating_sub(KEPT));
         }
         match self.replica.take_checkpoint() {
-            Some((slot, digest)) if running.is_none() => *running = Some((slot, std::thread::spawn(digest))),
-            skipped => free(skipped),
+            Some((slot, digest)) if running.is_none() => *running = Some((slot, self.env.spawn(digest))),
+            skipped => self.env.free(skipped),
         }
         for (who, slot) in self.comparison.judge(self.replica.place().1, !self.replica.is_learner()) {
             self.events.emit(&Event::warn("states_differ").with("slot", slot).with("replica", self.name(who)));
+        }
+        if let Some(slot) = self.comparison.outvoted {
+            self.events.emit(&Event::warn("diverged").with("slot", slot));
+            self.replica.fail(ReplicaError::Diverged { slot });
         }
     }
 }

@@ -3,8 +3,10 @@
 //! The index of a connection is its client's session in the log: the next client at that index continues the command numbers.
 
 use super::{Protocol, Server};
+use crate::cluster::Credentials;
 use crate::machine::StateMachine;
-use heardof_net::{ClientId, Clients};
+use crate::network::Network;
+use heardof_net::ClientId;
 use std::collections::BTreeMap;
 
 /// How many bytes of answers a client may wait for at once.
@@ -24,8 +26,9 @@ pub(super) enum Connection<C> {
     Certified,
     /// A client, with what its protocol keeps.
     Client(C, Flow),
-    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the replicas, or they have none.
-    Caller { is_trusted: bool },
+    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the replicas, or they have none. An operator
+    /// is such a caller, too, but shows no credentials.
+    Caller { is_trusted: bool, credentials: Option<Box<Credentials>> },
     /// A replica that this one has called: its answers are believed.
     Called,
 }
@@ -80,6 +83,8 @@ pub(super) struct Connections<C> {
     pub(super) out: Vec<(ClientId, Vec<u8>)>,
     /// Which connections are to be closed.
     pub(super) hang_up: Vec<ClientId>,
+    /// The connections beyond the limit of clients. Only replicas, operators and health checks are served there.
+    pub(super) overflow: Vec<ClientId>,
 }
 
 /// The last connection of each session.
@@ -103,7 +108,15 @@ impl BySession {
 
 impl<C> Default for Connections<C> {
     fn default() -> Connections<C> {
-        Connections { all: BTreeMap::new(), by_session: BySession::default(), held: vec![], is_full: false, out: vec![], hang_up: vec![] }
+        Connections {
+            all: BTreeMap::new(),
+            by_session: BySession::default(),
+            held: vec![],
+            is_full: false,
+            out: vec![],
+            hang_up: vec![],
+            overflow: vec![],
+        }
     }
 }
 
@@ -112,8 +125,18 @@ impl<C> Connections<C> {
         self.all.values().filter(|connection| matches!(connection, Connection::Client(..))).count()
     }
 
+    /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
+    #[inline]
+    pub(super) fn update_overflow(&mut self, clients: &mut impl Network) {
+        let is_replica =
+            |client: &&ClientId| matches!(self.all.get(client), Some(Connection::Caller { is_trusted: true, credentials: Some(_) }));
+        self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
+        self.overflow.clear();
+        self.overflow.extend(clients.overflow());
+    }
+
     /// Sends what waits, and closes connections.
-    pub(super) fn flush(&mut self, clients: &mut Clients) {
+    pub(super) fn flush(&mut self, clients: &mut impl Network) {
         for (client, bytes) in std::mem::take(&mut self.out) {
             clients.send(client, &bytes);
         }
@@ -129,7 +152,7 @@ pub(super) fn session_of(client: ClientId) -> u32 {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is answered. The one that was served longest ago goes first: a few may fill all
     /// there is.
-    pub(super) fn listen_again(&mut self, clients: &mut Clients) {
+    pub(super) fn listen_again(&mut self, clients: &mut impl Network) {
         if self.replica.waiting() > WAITING / 2 {
             return;
         }

@@ -11,8 +11,9 @@ use super::handle::{Calls, Handle, ServerState};
 use super::{Protocol, Requests, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::network::Network;
 use crate::replica::Answered;
-use heardof_net::{ClientId, Clients};
+use heardof_net::ClientId;
 
 /// A session of the program in the log.
 struct Session {
@@ -46,7 +47,7 @@ impl Sessions {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Gives the program its sessions, before the first client has one.
-    pub(super) fn begin_embedded(&mut self, clients: &mut Clients) {
+    pub(super) fn begin_embedded(&mut self, clients: &mut impl Network) {
         if self.embedded.is_some() {
             return;
         }

@@ -1,13 +1,16 @@
-//! Replicas ask each other five times a second how far they are. From the answers follow readiness, lag and new addresses.
+//! Replicas ask each other five times a second how far they are. From the answers follow readiness, lag, round trips and new addresses.
 //!
-//! The safety of the log depends on no heartbeat. One is sent as a question about the members, which earlier releases answer with some text
+//! A heartbeat is also the first message of each connection, and carries the [credentials](super::identity) of its sender. It is sent as a question about the members, which earlier releases answer with some text
 //! instead of closing the connection.
 
+use super::connections::Connection;
 use super::messages::{frame, kind};
+use super::timing::RoundTrips;
 use super::{Protocol, Server};
-use crate::progress::{Callee, Health, Heartbeat, Progress, Role, Sender};
-use crate::{Event, Members, StateMachine};
-use heardof_net::{ClientId, Clients};
+use crate::network::Network;
+use crate::progress::{Callee, Epoch, Health, Heartbeat, Progress, Role, Sender};
+use crate::{Event, StateMachine};
+use heardof_net::ClientId;
 use std::collections::BTreeMap;
 
 /// How often each replica is asked, in nanoseconds.
@@ -29,14 +32,24 @@ pub(super) struct Heartbeats {
 /// What is known of another replica.
 #[derive(Clone, Default)]
 struct Contact {
-    /// A question is under way, and so many slots were applied here when it was sent.
-    asked: Option<u64>,
+    asked: Option<Question>,
     /// When it last answered on the connection that there is, and with which role.
     answered: Option<(u64, Role)>,
     report: Option<Sender>,
     /// How many slots it was behind this replica then, and how many ahead.
     behind: u64,
     ahead: u64,
+    /// The epoch that it has reported on the connection that there is.
+    epoch: Option<Epoch>,
+    round_trips: RoundTrips,
+}
+
+/// A heartbeat that is not answered yet.
+#[derive(Clone, Copy)]
+struct Question {
+    sent_at: u64,
+    /// How many slots were applied here then.
+    applied: u64,
 }
 
 impl Contact {
@@ -45,8 +58,12 @@ impl Contact {
     }
 }
 
-fn votes(replica: &Progress) -> bool {
-    matches!(replica.role, Role::Leader | Role::Follower | Role::Earlier)
+impl Heartbeat {
+    pub(super) fn to_frame(&self) -> Vec<u8> {
+        let mut out = vec![];
+        frame(&mut out, kind::MEMBERS, &[&[0; 8], self.to_string().as_bytes()]);
+        out
+    }
 }
 
 impl Heartbeats {
@@ -55,7 +72,18 @@ impl Heartbeats {
     }
 
     pub(super) fn link_is_gone(&mut self, to: usize) {
-        (self.contacts[to].asked, self.contacts[to].answered) = (None, None);
+        let contact = &mut self.contacts[to];
+        (contact.asked, contact.answered, contact.epoch) = (None, None, None);
+    }
+
+    /// The epoch of a replica, if its release reports that. It does not change while a connection lasts.
+    pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
+        self.contacts[who].epoch.map(|epoch| epoch.number)
+    }
+
+    /// Whether a replica answers heartbeats with heartbeats.
+    pub(super) fn is_reporting(&self, who: usize) -> bool {
+        self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
     }
 
     /// The role of this replica has changed, and probably that of others.
@@ -66,16 +94,18 @@ impl Heartbeats {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
-    pub(super) fn send_heartbeats(&mut self, clients: &mut Clients) {
+    pub(super) fn send_heartbeats(&mut self, clients: &mut impl Network) {
         if self.now >= self.heartbeats.ask_at {
             self.beat(clients);
         }
     }
 
     #[cold]
-    fn beat(&mut self, clients: &mut Clients) {
+    fn beat(&mut self, clients: &mut impl Network) {
         self.heartbeats.ask_at = self.now + EVERY;
         self.compare_states();
+        self.expire_request();
+        self.propose_charter();
         self.update_health();
         for to in self.others() {
             if let Some(link) = self.link(to, clients).filter(|_| self.heartbeats.contacts[to].asked.is_none()) {
@@ -84,28 +114,55 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Also the first message of each connection, so that a replica answers nothing that is meant for another one.
-    pub(super) fn send_heartbeat(&mut self, to: usize, link: ClientId, clients: &mut Clients) {
-        self.heartbeats.contacts[to].asked = Some(self.replica.applied());
-        let text = Heartbeat { to: Some(self.callee(to)), ..self.heartbeat() }.to_string();
-        clients.write(link, |out| frame(out, kind::MEMBERS, &[&[0; 8], text.as_bytes()]));
+    /// As the first message of a connection, it keeps a replica from answering what is meant for another one.
+    pub(super) fn send_heartbeat(&mut self, to: usize, link: ClientId, clients: &mut impl Network) {
+        let contact = &mut self.heartbeats.contacts[to];
+        contact.asked = Some(Question { sent_at: self.now, applied: self.replica.applied() });
+        let theirs = contact.report.map(|report| report.applied);
+        clients.send(link, &Heartbeat { to: Some(self.callee(to)), time: Some(self.now), ..self.heartbeat(theirs) }.to_frame());
     }
 
     fn callee(&self, process: usize) -> Callee {
         Callee { epoch: self.members.epoch, process, identity: self.members.list[process].peer }
     }
 
-    fn heartbeat(&self) -> Heartbeat {
-        let (identity, version) = (self.members.list[self.me.index()].peer, self.replica.machine().program_version());
-        let from = Sender { identity, applied: self.replica.applied(), version };
-        Heartbeat { from: Some(from), to: None, replicas: self.progress(), digests: self.comparison.own() }
+    /// The heartbeat for a replica that has applied so many slots. Only the one that is ahead can know the hash of both logs.
+    pub(super) fn heartbeat(&self, their_applied: Option<u64>) -> Heartbeat {
+        let Server { replica, members, .. } = self;
+        let (identity, applied) = (members.list[self.me.index()].peer, replica.applied());
+        let slots = their_applied.filter(|theirs| *theirs < applied).into_iter().chain([applied]);
+        Heartbeat {
+            from: Some(Sender { identity, applied, version: replica.machine().program_version() }),
+            to: None,
+            replicas: self.progress(),
+            digests: self.comparison.own(),
+            epoch: Some(Epoch { number: members.epoch, members: replica.place().1 }),
+            credentials: replica.credentials(),
+            histories: slots.filter_map(|slot| Some((slot, replica.history_before(slot)?))).collect(),
+            time: None,
+        }
     }
 
     /// Answers a replica or an operator. `None`: it has called the earlier address of another replica.
     pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
-        if beat.to.is_some_and(|to| !to.is(&self.callee(self.me.index()))) {
+        let own = self.callee(self.me.index());
+        if beat.to.is_some_and(|to| !to.is(&own)) {
             return None;
         }
+        if beat.from.is_some() {
+            if let Some(Connection::Caller { credentials, .. }) = self.connections.all.get_mut(&from) {
+                *credentials = Some(beat.credentials.clone().into());
+            }
+            if self.check_heartbeat(beat, beat.to.is_some_and(|to| to.identity == own.identity)) {
+                self.note_caller(from, beat);
+            }
+        }
+        let answer = Heartbeat { time: beat.time, ..self.heartbeat(beat.from.map(|sender| sender.applied)) };
+        self.connections.out.push((from, answer.to_frame()));
+        Some(())
+    }
+
+    fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         let learners = &mut self.heartbeats.learners;
         if let Some((sender, progress)) = beat.sender().filter(|(_, progress)| progress.role == Role::Learner) {
             learners.retain(|_, (known, _)| known.identity != sender.identity);
@@ -115,18 +172,26 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
         }
         self.learn_locations(beat, None);
-        let text = self.heartbeat().to_string();
-        self.send(from, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
-        Some(())
+        self.follow_redirect(beat);
     }
 
     /// A replica that this one has called has answered; one of an earlier release without a heartbeat.
     pub(super) fn heard_heartbeat(&mut self, from: ClientId, beat: Option<Heartbeat>) {
         let Some(who) = self.peers.at(from) else { return };
         let (beat, applied, version) = (beat.unwrap_or_default(), self.replica.applied(), self.replica.machine().program_version());
+        let is_new = self.peers.list[who].credentials.replace(beat.credentials.clone()).is_none();
+        if !self.check_heartbeat(&beat, true) {
+            // It counts as silent, and is asked again.
+            self.heartbeats.link_is_gone(who);
+            return self.check_own_cluster();
+        }
         let contact = &mut self.heartbeats.contacts[who];
-        let asked = contact.asked.take().unwrap_or(applied);
+        // A replica that reports an epoch also sends heartbeats that answer no question; those have no time.
+        let question = contact.asked.take_if(|question| beat.epoch.is_none() || beat.time == Some(question.sent_at));
+        question.inspect(|question| contact.round_trips.add(self.now - question.sent_at));
+        let asked = question.map_or(applied, |question| question.applied);
         contact.answered = Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
+        contact.epoch = beat.epoch;
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
             (contact.behind, contact.ahead) = (asked.saturating_sub(sender.applied), sender.applied.saturating_sub(applied));
@@ -136,7 +201,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 );
             }
             self.learn_locations(&beat, Some(who));
+            self.follow_redirect(&beat);
             self.comparison.heard(who, if sender.version == version { beat.digests } else { vec![] });
+        }
+        if is_new {
+            self.propose_charter();
         }
         self.update_health();
     }
@@ -155,12 +224,26 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                         .with("peers", &location.peers)
                         .with("clients", &location.clients),
                 );
-                if let Err(error) = self.peers.directory.store() {
-                    self.events.emit(&Event::warn("address").with("why", error));
-                }
+                self.store_directory();
                 self.heartbeats.hurry();
             }
         }
+    }
+
+    pub(super) fn store_directory(&self) {
+        if let Err(error) = self.peers.directory.store() {
+            self.events.emit(&Event::warn("address").with("why", error));
+        }
+    }
+
+    pub(super) fn is_answering(&self, who: usize) -> bool {
+        self.heartbeats.contacts[who].role(self.now) != Role::Silent
+    }
+
+    /// The most slots that a replica which answers has reported as applied.
+    pub(super) fn furthest_reported(&self) -> Option<u64> {
+        let answering = self.heartbeats.contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent);
+        answering.map(|contact| contact.report.map_or(0, |report| report.applied)).max()
     }
 
     fn role(&self) -> Role {
@@ -172,7 +255,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    fn progress(&self) -> Vec<Progress> {
+    pub(super) fn progress(&self) -> Vec<Progress> {
         let Heartbeats { contacts, learners, .. } = &self.heartbeats;
         let own = contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent).map(|contact| contact.ahead).max().unwrap_or(0);
         let members = self.members.list.iter().zip(contacts).enumerate().map(|(who, (member, contact))| {
@@ -188,18 +271,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         members.chain(learners.values().map(|(progress, _)| progress.clone())).collect()
     }
 
-    /// Whether a majority of these members answers and may vote.
-    pub(super) fn has_majority_of(&self, members: &Members) -> bool {
-        2 * self.progress().iter().filter(|replica| votes(replica) && members.place(replica.identity).is_some()).count()
-            > members.list.len()
-    }
-
-    fn update_health(&mut self) {
+    pub(super) fn update_health(&mut self) {
         self.heartbeats.learners.retain(|_, (_, at)| self.now < *at + SILENT);
+        let answering = self.heartbeats.contacts.iter().filter(|contact| contact.role(self.now) != Role::Silent);
+        self.timing.round_trip = answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
         let replicas = self.progress();
-        let voters = replicas.iter().filter(|replica| votes(replica)).count();
-        let is_ready = self.replica.knows_log() && !self.catch_up.is_fetching() && 2 * voters > self.replica.place().1;
+        let has_majority = 2 * replicas.iter().filter(|replica| replica.votes()).count() > self.replica.place().1;
+        // A learner with a disk is about to be added, or was removed.
+        let is_in_transit = self.replica.is_learner() && self.disk.is_some();
+        let is_ready = self.replica.knows_log() && !self.catch_up.is_fetching() && has_majority && !is_in_transit;
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
-        self.heartbeats.health = Health { is_ready, replicas: replicas.into(), verified, differing };
+        let cluster = self.replica.charter().map(|charter| charter.id);
+        self.heartbeats.health = Health { is_ready, replicas: replicas.into(), verified, differing, cluster };
     }
 }

@@ -1,76 +1,190 @@
 //! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica leaves an epoch that has ended.
 
+use super::joining::Joining;
 use super::messages::kind;
 use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
-use crate::members::Members;
-use heardof_net::{ClientId, Clients};
+use crate::members::{CHANGE_TIMEOUT, Member, Members};
+use crate::network::Network;
+use crate::progress::{Heartbeat, Progress, Role};
+use crate::replica::Replica;
+use heardof_net::ClientId;
+use std::fmt;
+
+/// A change that gets no slot for so long after the last request is dropped, in nanoseconds: its caller has given up.
+const REQUEST_LIFETIME: u64 = 1_000_000_000;
+
+/// The changes of members that concern this server.
+pub(super) struct Changes {
+    pub(super) joining: Joining,
+    /// This replica was removed before it started, and only waits until the members know that.
+    pub(super) is_retired: bool,
+    /// The members of a later epoch, with which this replica is to continue.
+    pub(super) redirect: Option<Members>,
+    pub(super) may_redirect: bool,
+    /// When the change that the leader wants to propose was last requested.
+    requested_at: u64,
+}
+
+impl Changes {
+    pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
+        let is_joiner = replica.ticket().is_some_and(|ticket| ticket.admitted.is_none());
+        let may_redirect = is_joiner || !replica.is_learner();
+        Changes { joining: Joining::default(), is_retired: has_disk && !may_redirect, redirect: None, may_redirect, requested_at: 0 }
+    }
+}
+
+/// Why a change is refused.
+enum Refusal {
+    NoDisks,
+    Malformed(String),
+    EarlierRelease,
+    WasRemoved,
+    Impossible(String),
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Refusal::NoDisks => f.write_str("replicas without disks cannot change: they would forget who they are"),
+            Refusal::Malformed(request) => write!(f, "{request}: expected `add PEER CLIENTS LIFE` or `remove PEER`"),
+            Refusal::EarlierRelease => f.write_str("the new replica runs an earlier release than this cluster: upgrade it"),
+            Refusal::WasRemoved => f.write_str("this replica was removed; to add it again, join with an empty data directory"),
+            Refusal::Impossible(why) => f.write_str(why),
+        }
+    }
+}
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Answers which replicas there are, or begins to change that: `add PEER DOOR`, `remove PEER`.
+    /// Answers which replicas there are, or begins to change that.
     pub(super) fn answer_members(&mut self, to: ClientId, question: &str) {
-        let answer = if question == VERSION { VERSION.into() } else { self.change_members(question) };
+        let answer = match question {
+            VERSION => VERSION.into(),
+            _ if question.contains(' ') => self.change_members(question),
+            // A removed replica exits on this answer, so the change has to survive a crash here.
+            _ if self.credentials_at(to).is_some() && !self.has_durable_state() => return,
+            _ => self.replica.members().to_string(),
+        };
         self.send(to, kind::MEMBERS, &[&[0; 8], answer.as_bytes()]);
     }
 
-    fn change_members(&mut self, question: &str) -> String {
+    pub(super) fn has_durable_state(&self) -> bool {
+        self.disk.as_ref().is_none_or(|disk| disk.has_state(self.replica.members().epoch))
+    }
+
+    fn change_members(&mut self, request: &str) -> String {
         let leader = self.replica.leader();
-        let changed = match question.split_once(' ') {
-            None => None,
-            Some(_) if leader != self.me => {
-                self.replica.demand_progress();
-                let address = self.peers.list.get(leader.index()).and_then(|peer| peer.endpoints.clients.address());
-                return address.map_or("wait".into(), |address| format!("ask {address}"));
-            }
-            Some(_) if self.disk.is_none() => Some(Err("replicas without disks cannot change: they would forget who they are".into())),
-            Some(("add", member)) => {
-                match Members::parse(&format!("epoch 0\n{member}")).and_then(|members| members.list.first().copied()) {
-                    Some(member) if self.members.place(member.peer).is_some() => None,
-                    Some(member) => Some(Ok(self.members.with(member))),
-                    None => Some(Err(format!("{member}: expected two addresses"))),
+        if leader != self.me {
+            self.replica.demand_progress();
+            let address = self.peers.list.get(leader.index()).and_then(|peer| peer.endpoints.clients.address());
+            return address.map_or("wait".into(), |address| format!("ask {address}"));
+        }
+        if !self.replica.is_member() && !self.replica.has_left_epoch() {
+            return "wait".into();
+        }
+        match self.requested_members(request) {
+            Err(refusal) => format!("error {refusal}"),
+            Ok(None) => self.replica.members().to_string(),
+            Ok(Some(next)) => {
+                // Without a majority of the present members the change could be decided long after its caller has given up. Without one
+                // of the next members these could decide nothing, not even the slots after which a restarted replica votes again.
+                if self.has_majority_of(&self.members) && self.has_majority_of(&next) {
+                    self.peers.changes.requested_at = self.now;
+                    self.replica.change(next);
                 }
-            }
-            Some(("remove", peer)) => match peer.parse() {
-                Ok(peer) if self.members.place(peer).is_none() => None,
-                Ok(peer) => Some(self.members.without(peer)),
-                Err(_) => Some(Err(format!("{peer}: expected an address"))),
-            },
-            Some((what, _)) => Some(Err(format!("{what}: expected add or remove"))),
-        };
-        match changed {
-            // As far as it is applied here: a replica that has just joined does not know yet.
-            None => self.replica.members().to_string(),
-            Some(Err(why)) => format!("error {why}"),
-            // The rest could decide nothing, not even the slots after which a restarted replica votes again.
-            Some(Ok(members)) if members.list.len() < self.members.list.len() && !self.has_majority_of(&members) => "wait".into(),
-            Some(Ok(members)) => {
-                self.replica.change(members);
                 "wait".into()
             }
         }
     }
 
+    /// The members after a request; `None` if they are as requested already.
+    fn requested_members(&self, request: &str) -> Result<Option<Members>, Refusal> {
+        let (members, malformed) = (self.replica.members(), || Refusal::Malformed(request.into()));
+        match request.split(' ').collect::<Vec<_>>()[..] {
+            _ if self.disk.is_none() => Err(Refusal::NoDisks),
+            ["add", peer, door, life, ref protocol @ ..] => {
+                let parse = || Some(Member { peer: peer.parse().ok()?, door: door.parse().ok()?, life: life.parse().ok()? });
+                match parse().ok_or_else(malformed)? {
+                    member if members.place(member.peer).is_some() => Ok(None),
+                    _ if protocol.is_empty() && self.replica.charter().is_some() => Err(Refusal::EarlierRelease),
+                    member if self.replica.was_removed(member.life) => Err(Refusal::WasRemoved),
+                    member => Ok(Some(members.with(member))),
+                }
+            }
+            ["remove", peer] => match peer.parse().map_err(|_| malformed())? {
+                peer if members.place(peer).is_none() => Ok(None),
+                peer => members.without(peer).map(Some).map_err(Refusal::Impossible),
+            },
+            _ => Err(malformed()),
+        }
+    }
+
+    /// Whether a majority of these members answers and may vote. One that is to be added has just asked for that, so it counts.
+    fn has_majority_of(&self, members: &Members) -> bool {
+        let progress = self.progress();
+        let votes = |member: &&Member| match self.members.place(member.peer) {
+            Some(who) => progress[who].votes(),
+            None => true,
+        };
+        2 * members.list.iter().filter(votes).count() > members.list.len()
+    }
+
+    pub(super) fn expire_request(&mut self) {
+        if self.now > self.peers.changes.requested_at + REQUEST_LIFETIME && self.peers.changes.requested_at > 0 {
+            self.peers.changes.requested_at = 0;
+            self.replica.withdraw_change();
+        }
+    }
+
+    /// Takes the members from the heartbeat of a later epoch, if this replica is one of them and does not vote yet. The members that it
+    /// knows may all be gone, or be itself alone.
+    pub(super) fn follow_redirect(&mut self, beat: &Heartbeat) {
+        let is_from_member = beat.sender().is_some_and(|(_, progress)| progress.role != Role::Learner);
+        let Some(epoch) = beat.epoch.filter(|epoch| epoch.number > self.members.epoch && is_from_member) else { return };
+        if self.replica.is_member() || self.replica.has_left_epoch() || !self.peers.changes.may_redirect {
+            return;
+        }
+        let member = |replica: &Progress| {
+            let door = replica.location.as_ref().map_or(replica.identity, |location| location.member(0).door);
+            Member { peer: replica.identity, door, life: 0 }
+        };
+        let members = Members { epoch: epoch.number, list: beat.replicas.iter().take(epoch.members).map(member).collect() };
+        let own = self.members.list[self.me.index()].peer;
+        if members.place(own).is_some() {
+            let others = beat.replicas.iter().take(epoch.members).filter(|replica| replica.identity != own);
+            others.filter_map(|replica| replica.location.as_ref()).for_each(|location| _ = self.peers.directory.learn(location));
+            self.store_directory();
+            self.peers.changes.redirect = Some(members);
+        }
+    }
+
     /// Asks the other replicas whether they have gone on to the next epoch: they answer with the members that they know.
-    pub(super) fn ask_who_has_moved(&mut self, clients: &mut Clients) {
+    pub(super) fn ask_who_has_moved(&mut self, clients: &mut impl Network) {
         self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8]]);
     }
 
     /// A replica has answered with the members that it knows.
     pub(super) fn heard_members(&mut self, from: ClientId, theirs: &Members) {
-        if theirs.epoch > self.members.epoch
-            && let Some(who) = self.peers.at(from)
-        {
+        let next_epoch = self.members.epoch + u64::from(!self.peers.changes.is_retired);
+        if let Some(who) = self.peers.at(from).filter(|_| theirs.epoch >= next_epoch) {
             self.peers.list[who].has_moved = true;
         }
     }
 
-    /// Whether the replicas have changed, and do without what this one knows in the old epoch. One that is removed stays until most of the others have
-    /// gone on: until then it may be the only one that knows what was decided last.
+    /// Whether this server has nothing left to do in its epoch. A removed replica stays until most of the others have gone on: until then
+    /// it may be the only one that knows what was decided last.
+    #[inline]
     pub(super) fn may_go(&self) -> bool {
+        let Changes { is_retired, redirect, .. } = &self.peers.changes;
+        if !self.replica.has_left_epoch() && !is_retired {
+            return redirect.is_some();
+        }
         let next = self.replica.members();
-        let stays = self.replica.is_learner() || next.place(self.members.list[self.me.index()].peer).is_some();
-        let moved = self.peers.list.iter().filter(|peer| peer.has_moved).count();
-        self.replica.has_left_epoch() && (stays || 2 * moved > next.list.len())
+        let is_dispensable = 2 * self.peers.list.iter().filter(|peer| peer.has_moved).count() > next.list.len();
+        if *is_retired {
+            return is_dispensable || self.replica.has_left_epoch() || self.now > CHANGE_TIMEOUT.as_nanos() as u64;
+        }
+        is_dispensable || self.replica.is_learner() || next.place(self.members.list[self.me.index()].peer).is_some()
     }
 }

@@ -4,19 +4,23 @@
 //! has opened.
 
 use super::connections::{Connection, Flow};
+use super::identity::Identity;
+use super::membership::Changes;
 use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};
 use super::startup::PeerState;
 use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::Config;
 use crate::batch::Batch;
+use crate::cluster::Credentials;
 use crate::directory::{Directory, Endpoints};
 use crate::machine::StateMachine;
 use crate::members::Members;
+use crate::network::Network;
 use crate::progress::Heartbeat;
-use crate::replica::ForwardReason;
+use crate::replica::{ForwardReason, Replica};
 use heardof_core::Pid;
-use heardof_net::{ClientId, Clients, Endpoint};
+use heardof_net::{ClientId, Endpoint};
 
 /// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while without a network, a connection is silent for as long again: the system
 /// tries it less and less often.
@@ -34,12 +38,16 @@ pub(super) struct Peers {
     pub(super) are_certified: bool,
     /// When they are asked again how far they are, or which replicas there are.
     pub(super) ask_at: u64,
+    pub(super) identity: Identity,
+    pub(super) changes: Changes,
 }
 
 pub(super) struct Peer {
     pub(super) endpoints: Endpoints,
     /// The connection that this server has opened to it.
     pub(super) link: Option<ClientId>,
+    /// What it has last shown on that connection.
+    pub(super) credentials: Option<Credentials>,
     /// Since when it owes an answer.
     owes_since: Option<u64>,
     /// It has gone on to the next epoch.
@@ -47,14 +55,28 @@ pub(super) struct Peer {
 }
 
 impl Peers {
-    pub(super) fn new(members: &Members, directory: Directory, config: &Config) -> Peers {
+    pub(super) fn new<S: StateMachine>(
+        members: &Members,
+        directory: Directory,
+        config: &Config,
+        replica: &Replica<S>,
+        has_disk: bool,
+    ) -> Peers {
         let peer = |member| {
             let endpoints = Endpoints::default();
             directory.locate(member).inspect(|location| endpoints.set(location));
-            Peer { endpoints, link: None, owes_since: None, has_moved: false }
+            Peer { endpoints, link: None, credentials: None, owes_since: None, has_moved: false }
         };
         let list = members.list.iter().map(peer).collect();
-        Peers { list, directory, secret: config.secret.clone(), are_certified: config.certificates.is_some(), ask_at: 0 }
+        Peers {
+            list,
+            directory,
+            secret: config.secret.clone(),
+            are_certified: config.certificates.is_some(),
+            ask_at: 0,
+            identity: Identity::new(replica.credentials()),
+            changes: Changes::new(replica, has_disk),
+        }
     }
 
     /// Which replica this server has reached over a connection.
@@ -118,7 +140,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             let (kind, body) = body.split_first()?;
             let (word, body) = body.split_first_chunk::<8>()?;
-            if let Some(Connection::Caller { is_trusted: is_trusted @ false }) = self.connections.all.get_mut(&from) {
+            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) = self.connections.all.get_mut(&from) {
                 // Nothing else before it.
                 *is_trusted = *kind == kind::SECRET && is_equal(body, self.peers.secret.as_bytes());
                 if !*is_trusted {
@@ -126,10 +148,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 }
             }
             let word = u64::from_le_bytes(*word);
-            if answers {
-                self.answered(from, *kind, word, body)?
-            } else {
-                self.asked(from, *kind, word, body)?
+            let credentials = self.credentials_at(from);
+            let is_heartbeat = *kind == kind::MEMBERS && Heartbeat::is_in(body);
+            // An operator shows no credentials, and the earliest release answers a heartbeat with other text.
+            let needs_none = matches!(*kind, kind::SECRET | kind::MEMBERS) && credentials.is_none();
+            match (is_heartbeat || needs_none || self.admits(credentials), answers) {
+                _ if self.replica.has_failed() => break,
+                (true, true) => self.answered(from, *kind, word, body)?,
+                (true, false) => self.asked(from, *kind, word, body)?,
+                (false, _) if credentials.is_none() => return None,
+                (false, _) => {}
             }
             rest = more;
         }
@@ -190,14 +218,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::MEMBERS if body == VERSION.as_bytes() => self.is_newer(from),
             kind::MEMBERS => {
                 let text = std::str::from_utf8(body).ok()?;
-                match Members::parse(text) {
-                    Some(members) => self.heard_members(from, &members),
-                    None => self.heard_heartbeat(from, Heartbeat::parse(text)),
+                match (Members::parse(text), Heartbeat::parse(text)) {
+                    (Some(members), _) => self.heard_members(from, &members),
+                    (None, None) if self.peers.at(from).is_some_and(|who| self.heartbeats.is_reporting(who)) => self.heard_reply(text),
+                    (None, beat) => self.heard_heartbeat(from, beat),
                 }
             }
             kind::HERE => {
                 let (who, body) = body.split_first_chunk()?;
-                self.heard_where(u16::from_le_bytes(*who), PeerState::from_bytes(word, body)?);
+                self.heard_where(from, u16::from_le_bytes(*who), PeerState::from_bytes(word, body)?);
             }
             // Over such a connection a replica may ask, too.
             _ => return self.asked(from, kind, word, body),
@@ -213,7 +242,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Sends a message to each of these replicas.
-    pub(super) fn ask(&mut self, peers: impl Iterator<Item = usize>, clients: &mut Clients, kind: u8, parts: &[&[u8]]) {
+    pub(super) fn ask(&mut self, peers: impl Iterator<Item = usize>, clients: &mut impl Network, kind: u8, parts: &[&[u8]]) {
         for to in peers {
             if let Some(link) = self.link(to, clients) {
                 clients.write(link, |out| frame(out, kind, parts));
@@ -222,7 +251,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Sends commands to the replicas that are to propose them, or pass them on.
-    pub(super) fn forward(&mut self, clients: &mut Clients) {
+    pub(super) fn forward(&mut self, clients: &mut impl Network) {
         while let Some((to, reason, incarnation, records)) = self.replica.forward() {
             let kind = match reason {
                 ForwardReason::Propose => kind::COMMANDS,
@@ -239,13 +268,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Asks the other replicas what reads have to wait for.
-    pub(super) fn ask_for_reads(&mut self, clients: &mut Clients) {
+    pub(super) fn ask_for_reads(&mut self, clients: &mut impl Network) {
         let (question, peers) = self.replica.questions();
         self.ask(peers.into_iter().map(Pid::index), clients, kind::REACH, &[&question.to_le_bytes()]);
     }
 
     /// A connection for a request: a new one if the last request was not answered for long.
-    pub(super) fn lively_link(&mut self, to: usize, clients: &mut Clients) -> Option<ClientId> {
+    pub(super) fn lively_link(&mut self, to: usize, clients: &mut impl Network) -> Option<ClientId> {
         let peer = &mut self.peers.list[to];
         if peer.owes_since.is_some_and(|since| self.now > since + SILENT)
             && let Some(silent) = peer.link.take()
@@ -258,11 +287,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// A connection with a replica, new if need be.
-    pub(super) fn link(&mut self, to: usize, clients: &mut Clients) -> Option<ClientId> {
+    pub(super) fn link(&mut self, to: usize, clients: &mut impl Network) -> Option<ClientId> {
         let peer = &mut self.peers.list[to];
         if peer.link.is_none() {
-            let link = clients.call_at(Pid::new(to), &peer.endpoints.clients).ok()?;
-            peer.link = Some(link);
+            let link = clients.call(Pid::new(to), &peer.endpoints.clients).ok()?;
+            (peer.link, peer.credentials) = (Some(link), None);
             clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
             self.send_heartbeat(to, link, clients);
@@ -278,6 +307,6 @@ impl<C: Default> Connection<C> {
             return Some(Connection::Client(C::default(), Flow::new(next)));
         }
         let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
-        is_welcome.then(|| Connection::Caller { is_trusted: peers.secret.is_empty() })
+        is_welcome.then(|| Connection::Caller { is_trusted: peers.secret.is_empty(), credentials: None })
     }
 }

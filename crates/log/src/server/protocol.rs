@@ -19,6 +19,11 @@ pub trait Protocol {
     }
     /// Called when the awaited name may have appeared, or the wait has ended. The connection may submit a command again.
     fn wake(&mut self, _connection: &mut Self::Connection, _why: Wake, _replica: &mut dyn ReplicaHandle) {}
+    /// Whether a connection that begins with these bytes is a health check, which is answered at once and closed. It is served even when
+    /// the replica has as many clients as it can.
+    fn is_health_check(&self, _bytes: &[u8]) -> bool {
+        false
+    }
     /// The commands of the program that this replica is part of, if it has any besides those of clients.
     fn embedded(&mut self) -> Option<&mut dyn Embedded> {
         None
@@ -89,7 +94,7 @@ pub trait ReplicaHandle {
     }
     /// A random number.
     fn random(&mut self) -> u64 {
-        crate::new_number()
+        crate::environment::random_number()
     }
     /// Unblocks another client. Returns whether it was blocked.
     fn unblock(&mut self, _client: u64, _why: Wake) -> bool {

@@ -8,13 +8,14 @@
 
 use super::messages::{frame, kind};
 use super::streams::Streams;
-use super::transfer::free;
 use super::{Protocol, Server};
 use crate::disk::Disk;
+use crate::error::MachineStep;
 use crate::frozen::Shared;
 use crate::machine::StateMachine;
-use crate::replica::WINDOW;
-use heardof_net::{ClientId, Clients};
+use crate::network::Network;
+use crate::replica::{RETAINED, WINDOW};
+use heardof_net::ClientId;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -84,15 +85,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Offers the snapshot that there is, or one that is being written: the same for all replicas, as long as the log goes on from there.
     fn offer(&mut self, to: ClientId) {
-        let Server { outgoing, replica, now, .. } = self;
+        let Server { outgoing, replica, now, env, .. } = self;
         outgoing.used_at = *now;
         let is_useful = |snapshot: &Shared| !snapshot.is_lost() && replica.log_from(snapshot.slot).is_some();
         if !outgoing.snapshot.as_ref().is_some_and(is_useful) {
-            free(outgoing.snapshot.take());
+            env.free(outgoing.snapshot.take());
         }
         let snapshot = outgoing.snapshot.get_or_insert_with(|| {
             let (snapshot, write) = Shared::of(replica);
-            std::thread::spawn(write);
+            env.spawn(write);
             snapshot
         });
         let id = snapshot.get().map_or(vec![], |snapshot| snapshot.id().to_bytes());
@@ -104,7 +105,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn asked_for_parts(&mut self, to: ClientId, digest: u64, range: &[u8]) -> Option<()> {
         let (from, end) = range.split_first_chunk()?;
         let range = u64::from_le_bytes(*from)..u64::from_le_bytes(end.try_into().ok()?);
-        if self.outgoing.streams.goes_on(to, digest, &range) {
+        if self.outgoing.streams.goes_on(&self.env, to, digest, &range) {
             self.outgoing.used_at = self.now;
             return Some(());
         }
@@ -121,7 +122,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Sends the parts that were asked for, and frees what no replica asks for.
-    pub(super) fn send_parts(&mut self, clients: &mut Clients) {
+    pub(super) fn send_parts(&mut self, clients: &mut impl Network) {
         let Outgoing { snapshot, used_at, ranges, streams, .. } = &mut self.outgoing;
         let ranges = std::mem::take(ranges);
         if let Some(snapshot) = snapshot.as_ref().and_then(Shared::get) {
@@ -137,10 +138,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             *used_at = self.now;
         }
         if self.now > *used_at + KEPT {
-            free(snapshot.take());
-            free(streams.end());
+            self.env.free(snapshot.take());
+            self.env.free(streams.end());
+        }
+        if streams.has_failed() {
+            self.replica.fail_machine(MachineStep::WriteSnapshot);
         }
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
-        self.replica.retain_for(state_bytes, self.outgoing.is_there());
+        self.replica.retain_for(self.env.scaled(RETAINED as u64), state_bytes, self.outgoing.is_there());
     }
 }

@@ -47,7 +47,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !(self.shutdown.is_requested)() && !self.protocol.embedded().is_some_and(|program| program.ends()) {
             return false;
         }
-        let timeout = 2 * self.patience.as_nanos() as u64;
+        let timeout = self.timing.timeout();
         let mut draining = match self.shutdown.stage {
             Stage::Running => Draining { deadline: self.now + u64::from(LAST) * timeout, ask_at: self.now, asked: 0 },
             Stage::Draining(draining) => draining,

@@ -1,20 +1,25 @@
-//! How a replica without a disk starts: may an earlier incarnation of it have voted?
+//! How a replica without stored votes starts: may an earlier incarnation of it have voted?
 //!
-//! It polls all others until it knows. A new log begins if no replica knows of an earlier incarnation; later, half of all replicas must
-//! remember their position. The others may start at the same time and stop at any time: the test below covers all interleavings for three
+//! It polls all others until it knows. A new log begins if no replica knows of an earlier incarnation; later, half of the members of its
+//! epoch must remember their position. The others may start at the same time and stop at any time: the test below covers all interleavings for three
 //! replicas.
 
 use super::messages::kind;
 use super::{Protocol, Server};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::network::Network;
 use crate::replica::Incarnations;
-use heardof_net::{ClientId, Clients};
+use heardof_net::ClientId;
 use std::collections::BTreeMap;
 
 /// How often a replica that has started asks the others how far they are, in nanoseconds.
 pub(super) const ASK_PEERS_AGAIN: u64 = 100_000_000;
 /// The same after one of them has asked: all that have just started begin together.
 const ASK_BACK: u64 = 2_000_000;
+/// How long a replica with a disk waits before it begins a new log. The cluster may have grown beyond the configured replicas, and these
+/// may have lost their data. Its other members then call within three heartbeats.
+const FOUNDING_DELAY: u64 = 600_000_000;
 
 /// What a replica answers to one that has started.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -62,6 +67,11 @@ impl Startup {
         Startup { me, incarnation, n, heard: BTreeMap::new() }
     }
 
+    /// Whether another replica has begun the log.
+    pub fn has_begun(&self) -> bool {
+        self.heard.values().any(|state| state.applied.is_some())
+    }
+
     /// Process `who` has answered.
     pub fn heard(&mut self, who: u16, state: PeerState) -> Option<Start> {
         self.heard.insert(who, state);
@@ -82,9 +92,13 @@ impl Startup {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas how far they are, and then for the slots to pass that keep this replica from taking part.
-    pub(super) fn ask_peers(&mut self, clients: &mut Clients) {
+    pub(super) fn ask_peers(&mut self, clients: &mut impl Network) {
         let own = self.replica.incarnation().to_le_bytes();
-        if !self.replica.knows_place() {
+        if !self.replica.knows_place() && !self.has_others() {
+            if self.may_found() {
+                self.begin_log(Incarnations([(0, self.replica.life())].into()));
+            }
+        } else if !self.replica.knows_place() {
             self.ask(self.others(), clients, kind::WHERE, &[&own]);
         } else if !self.replica.is_member() {
             // Not the leader alone: it may be gone, or be this replica.
@@ -95,12 +109,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Answers how far this replica is, if it remembers all its votes, or that it has just started, too.
     pub(super) fn answer_where(&mut self, to: ClientId) {
         let remembers = self.replica.is_member();
-        if !self.replica.knows_place() {
+        if !self.replica.knows_place() && self.may_found() {
             self.peers.ask_at = self.peers.ask_at.min(self.now + ASK_BACK);
         }
         if remembers || !self.replica.knows_place() {
             let state = PeerState {
-                incarnation: self.replica.incarnation(),
+                incarnation: self.replica.life(),
                 applied: remembers.then_some(self.replica.has_applied()),
                 first: self.replica.incarnations().clone(),
             };
@@ -110,14 +124,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Another replica has answered how far it is.
-    pub(super) fn heard_where(&mut self, who: u16, state: PeerState) {
-        if !self.replica.knows_place() {
-            match self.startup.heard(who, state) {
-                Some(Start::First(incarnations)) => self.replica.begin_log(incarnations),
-                Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
-                None => {}
-            }
+    pub(super) fn heard_where(&mut self, from: ClientId, who: u16, state: PeerState) {
+        // Only a majority of this epoch bounds the slots of this epoch. A replica that is behind first catches up.
+        let is_of_other_epoch =
+            self.peers.at(from).and_then(|at| self.heartbeats.epoch_of(at)).is_some_and(|epoch| epoch != self.members.epoch);
+        if self.replica.knows_place() || is_of_other_epoch {
+            return;
         }
+        match self.startup.heard(who, state) {
+            Some(Start::First(incarnations)) if self.startup.has_begun() || self.may_found() => self.begin_log(incarnations),
+            Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
+            Some(Start::First(_)) | None => {}
+        }
+    }
+
+    /// Whether this replica may be the first to begin a log: nothing shows that there is one.
+    fn may_found(&self) -> bool {
+        let has_waited = self.disk.is_none() || self.now >= FOUNDING_DELAY || injected(Bug::FoundsAtOnce);
+        let is_blank = self.members.epoch == 0 && self.replica.applied() == 0 && self.replica.charter().is_none();
+        has_waited && is_blank && self.peers.changes.redirect.is_none()
+    }
+
+    fn begin_log(&mut self, incarnations: Incarnations) {
+        self.replica.begin_log(incarnations);
+        self.propose_charter();
     }
 }
 

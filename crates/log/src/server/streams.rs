@@ -1,9 +1,11 @@
 //! Streams the state to a lagging replica: see [`super::transfer`]. Replicas of earlier versions get [snapshots](super::serving).
 
-use super::transfer::{SILENT, StateSender, StateSource, free};
+use super::transfer::{SILENT, StateSender, StateSource};
 use super::{Protocol, Server};
+use crate::environment::Environment;
 use crate::machine::StateMachine;
-use heardof_net::{ClientId, Clients};
+use crate::network::Network;
+use heardof_net::ClientId;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -28,12 +30,12 @@ pub(super) struct Streams {
 
 impl Streams {
     /// A replica asks for parts of a state. False: it is not the one that there is.
-    pub(super) fn goes_on(&mut self, to: ClientId, id: u64, range: &Range<u64>) -> bool {
+    pub(super) fn goes_on(&mut self, env: &Environment, to: ClientId, id: u64, range: &Range<u64>) -> bool {
         let Some(source) = self.source.as_ref().filter(|source| source.id == id) else { return false };
         let sender = self.senders.iter_mut().find(|sender| (sender.to, sender.id) == (to, id));
         if !sender.is_some_and(|sender| sender.goes_on(range)) {
             self.senders.retain(|sender| sender.to != to);
-            self.senders.push(StateSender::new(source, to, range));
+            self.senders.push(StateSender::new(env, source, to, range));
         }
         true
     }
@@ -61,7 +63,7 @@ impl Streams {
     }
 
     /// Sends what is written. Whether that was anything.
-    pub(super) fn send(&mut self, clients: &mut Clients, now: u64) -> bool {
+    pub(super) fn send(&mut self, clients: &mut impl Network, now: u64) -> bool {
         let tells = now >= self.told_at;
         if tells {
             self.told_at = now + TOLD;
@@ -82,6 +84,12 @@ impl Streams {
         self.more
     }
 
+    /// Whether the state machine could not write its state.
+    #[inline]
+    pub(super) fn has_failed(&self) -> bool {
+        self.senders.iter().any(|sender| sender.has_failed)
+    }
+
     /// Whether a replica waits for what is not written yet.
     pub(super) fn wait(&self) -> bool {
         self.senders.iter().any(StateSender::waits)
@@ -91,12 +99,12 @@ impl Streams {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Offers the state of now, or the one that others are taking, if the log goes on from there.
     pub(super) fn offer_stream(&mut self, to: ClientId) {
-        let Server { outgoing, replica, now, .. } = self;
+        let Server { outgoing, replica, now, env, .. } = self;
         outgoing.used_at = *now;
         outgoing.streams.offered.insert(to);
         let source = &mut outgoing.streams.source;
         if source.as_ref().is_none_or(|source| replica.log_from(source.slot).is_none()) {
-            free(source.replace(StateSource::new(replica, crate::new_number())));
+            env.free(source.replace(StateSource::new(replica, env.system.random())));
         }
         self.connections.out.extend(source.as_ref().map(|source| (to, source.offer())));
     }

@@ -8,6 +8,7 @@
 //! The state is written, sent and read concurrently, so no replica holds all of its bytes. They are those of [`Replica::snapshot`]. The
 //! state at the source is frozen: after a lost connection it is written again, and sent from the receiver's position.
 
+use crate::environment::{Environment, Job, Worker, lock};
 use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
 use crate::replica::Replica;
 use crate::server::{frame, kind};
@@ -15,11 +16,11 @@ use crate::snapshot::PART;
 use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
 use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::sync::mpsc::{Receiver, Sender, SyncSender, TryRecvError, channel, sync_channel};
 use std::sync::{Mutex, PoisonError};
-use std::thread::JoinHandle;
 
 /// After so long without a part the same replica is called anew, and then another one, in nanoseconds.
 pub(super) const SILENT: u64 = 1_000_000_000;
@@ -30,7 +31,7 @@ const AHEAD: usize = 8;
 /// How many bytes may be on their way, from the connection to the thread that reads them.
 const UNDER_WAY: u64 = 16 << 20;
 /// A connection with so many bytes to be sent gets no more for now.
-const ENOUGH: usize = 1 << 20;
+const MAX_UNSENT_BYTES: usize = 1 << 20;
 
 /// The digest of parts, with one more. Four words at a time do not wait for each other: every byte that a replica sends or takes goes through this.
 fn with_part(digest: u64, part: &[u8]) -> u64 {
@@ -52,13 +53,9 @@ fn with_part(digest: u64, part: &[u8]) -> u64 {
 
 /// Room for a piece: that of an earlier one, so that the system has no new memory to clear.
 fn room(spare: &Receiver<Vec<u8>>) -> Vec<u8> {
-    spare.try_recv().map_or_else(
-        |_| Vec::with_capacity(PIECE + 2 * PART as usize),
-        |mut piece| {
-            piece.clear();
-            piece
-        },
-    )
+    let mut piece = spare.try_recv().unwrap_or_default();
+    piece.clear();
+    piece
 }
 
 /// A frozen state that replicas may ask for.
@@ -133,15 +130,17 @@ pub(crate) struct StateSender {
     pieces: Mutex<Receiver<(u64, Vec<u8>)>>,
     /// Pieces that were sent, to be used again.
     spare: Sender<Vec<u8>>,
+    /// The writer has stopped before the end.
+    pub has_failed: bool,
 }
 
 impl StateSender {
-    pub(crate) fn new(source: &StateSource, to: ClientId, range: &Range<u64>) -> StateSender {
+    pub(crate) fn new(env: &Environment, source: &StateSource, to: ClientId, range: &Range<u64>) -> StateSender {
         let (sender, pieces) = sync_channel(AHEAD);
         let (spare, spares) = channel();
         let (source, id, from) = (source.clone(), source.id, range.start);
-        std::thread::spawn(move || source.write(from, &sender, &spares));
-        StateSender { id, to, asked: range.end, sent: from, pieces: pieces.into(), spare }
+        env.spawn(move || source.write(from, &sender, &spares));
+        StateSender { id, to, asked: range.end, sent: from, pieces: pieces.into(), spare, has_failed: false }
     }
 
     /// The receiver asks for more. False: not for what follows.
@@ -154,10 +153,10 @@ impl StateSender {
     /// Appends what is written and was asked for. Whether that was anything.
     pub(crate) fn put(&mut self, out: &mut Vec<u8>) -> bool {
         let before = out.len();
-        while self.waits()
-            && out.len() < ENOUGH
-            && let Ok((place, piece)) = unlocked(&mut self.pieces).try_recv()
-        {
+        while self.waits() && out.len() < MAX_UNSENT_BYTES {
+            let next = unlocked(&mut self.pieces).try_recv();
+            self.has_failed = next == Err(TryRecvError::Disconnected);
+            let Ok((place, piece)) = next else { break };
             out.extend_from_slice(&piece);
             self.sent = place;
             // The writer needs no buffer once it has finished.
@@ -181,8 +180,24 @@ impl StateSender {
     }
 }
 
-/// What the thread that reads a state leaves: what came before the state of the machine, that state, and the digest of all parts.
-type Read = (Vec<u8>, Box<dyn SnapshotReader>, u64);
+/// What a background thread has read of a state.
+pub(crate) struct Received {
+    /// What came before the state of the machine.
+    pub head: Vec<u8>,
+    pub reader: Box<dyn SnapshotReader>,
+    /// The reader has taken everything. If not, the digest shows whether the transfer or the state machine is at fault.
+    pub is_readable: bool,
+    digest: u64,
+}
+
+/// How far a [`StateReceiver`] has come.
+enum Stage {
+    Receiving(Box<dyn Worker>),
+    /// All parts have come, with this digest. The job finishes when they are read.
+    Reading(Job<()>, u64),
+    /// Only while the stage is being replaced.
+    Ended,
+}
 
 /// A state on its way from another replica.
 pub(crate) struct StateReceiver {
@@ -194,39 +209,30 @@ pub(crate) struct StateReceiver {
     read: Arc<AtomicU64>,
     asked: u64,
     piece: Vec<u8>,
-    /// To the thread; `None`: nothing more comes.
-    pieces: Option<Sender<Vec<u8>>>,
+    /// How many bytes come before the state of the machine.
+    head: u64,
+    stage: Stage,
+    received: Arc<Mutex<Option<Received>>>,
     /// Pieces that are read, to be used again.
-    spare: Mutex<Receiver<Vec<u8>>>,
-    /// `None` in the end: it cannot be read.
-    reads: JoinHandle<Option<Read>>,
-    /// What the digest is to be.
-    digest: u64,
+    spare: (Sender<Vec<u8>>, Mutex<Receiver<Vec<u8>>>),
+}
+
+impl Received {
+    fn put(&mut self, piece: &[u8], head: u64) {
+        self.digest = piece.chunks(PART as usize).fold(self.digest, with_part);
+        let (first, more) = piece.split_at((head - self.head.len() as u64).min(piece.len() as u64) as usize);
+        self.head.extend_from_slice(first);
+        self.is_readable = self.is_readable && catch_unwind(AssertUnwindSafe(|| self.reader.put(more))).unwrap_or(false);
+    }
 }
 
 impl StateReceiver {
     /// `head`: how many bytes come before the state of the machine.
-    pub(crate) fn new(slot: u64, id: u64, head: u64, mut reader: Box<dyn SnapshotReader>) -> StateReceiver {
-        let (pieces, come) = channel::<Vec<u8>>();
+    pub(crate) fn new(env: &Environment, slot: u64, id: u64, head: u64, reader: Box<dyn SnapshotReader>) -> StateReceiver {
         let (spares, spare) = channel();
-        let read = Arc::new(AtomicU64::new(0));
-        let count = read.clone();
-        let reads = std::thread::spawn(move || {
-            let (mut before, mut digest) = (vec![], 0);
-            for piece in come {
-                digest = piece.chunks(PART as usize).fold(digest, with_part);
-                let (first, more) = piece.split_at((head - before.len() as u64).min(piece.len() as u64) as usize);
-                before.extend_from_slice(first);
-                if !reader.put(more) {
-                    return None;
-                }
-                count.fetch_add(piece.len() as u64, Ordering::Relaxed);
-                // An error: nothing more comes.
-                let _ = spares.send(piece);
-            }
-            Some((before, reader, digest))
-        });
-        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], pieces: Some(pieces), spare: spare.into(), reads, digest: 0 }
+        let received = Arc::new(Mutex::new(Some(Received { head: vec![], reader, is_readable: true, digest: 0 })));
+        let (read, stage) = (Arc::default(), Stage::Receiving(env.system.worker()));
+        StateReceiver { slot, id, came: 0, read, asked: 0, piece: vec![], head, stage, received, spare: (spares, spare.into()) }
     }
 
     /// The next range to ask for, if there is room for it.
@@ -255,22 +261,30 @@ impl StateReceiver {
     }
 
     fn pass_on(&mut self) {
-        let piece = std::mem::replace(&mut self.piece, room(unlocked(&mut self.spare)));
-        // A thread that has ended says in the end that it could not read something.
-        self.pieces.as_ref().map(|pieces| pieces.send(piece));
+        let Stage::Receiving(worker) = &self.stage else { return };
+        let piece = std::mem::replace(&mut self.piece, room(unlocked(&mut self.spare.1)));
+        let (received, read, spares, head) = (self.received.clone(), self.read.clone(), self.spare.0.clone(), self.head);
+        worker.submit(Box::new(move || {
+            lock(&received).iter_mut().for_each(|received| received.put(&piece, head));
+            read.fetch_add(piece.len() as u64, Ordering::Relaxed);
+            // An error: the transfer was given up.
+            let _ = spares.send(piece);
+        }));
     }
 
     /// So many bytes were all, with this digest.
     pub(crate) fn ends(&mut self, id: u64, length: u64, digest: u64) {
         if (id, length) == (self.id, self.came) && !self.has_all() {
             self.pass_on();
-            (self.pieces, self.digest) = (None, digest);
+            if let Stage::Receiving(worker) = std::mem::replace(&mut self.stage, Stage::Ended) {
+                self.stage = Stage::Reading(Job::on(worker, || ()), digest);
+            }
         }
     }
 
     /// Whether nothing more comes.
     pub(crate) fn has_all(&self) -> bool {
-        self.pieces.is_none()
+        !matches!(self.stage, Stage::Receiving(_))
     }
 
     /// Whether something was asked for and has not come.
@@ -278,23 +292,16 @@ impl StateReceiver {
         self.came < self.asked && !self.has_all()
     }
 
-    /// Whether everything is read, or something could not be.
+    /// Whether everything is read.
     pub(crate) fn is_over(&self) -> bool {
-        self.reads.is_finished()
+        matches!(&self.stage, Stage::Reading(job, _) if job.is_finished())
     }
 
-    /// What came before the state of the machine, and that state, if they are what was sent.
-    pub(crate) fn into_state(self) -> Option<(Vec<u8>, Box<dyn SnapshotReader>)> {
-        drop(self.pieces);
-        let (head, reader, digest) = self.reads.join().ok()??;
-        (digest == self.digest).then_some((head, reader))
-    }
-}
-
-/// Gives memory back in a thread: that takes long if there is much of it.
-pub(super) fn free<T: Send + 'static>(what: Option<T>) {
-    if let Some(what) = what {
-        std::thread::spawn(move || drop(what));
+    /// What was read; `None` if it differs from what was sent.
+    pub(crate) fn into_state(self) -> Option<Received> {
+        let Stage::Reading(job, digest) = self.stage else { return None };
+        job.join().ok()?;
+        lock(&self.received).take().filter(|received| received.digest == digest)
     }
 }
 
@@ -327,12 +334,12 @@ mod tests {
         let offer = source.offer();
         let word = |bytes: &[u8], k: usize| u64::from_le_bytes(bytes[8 * k..8 * k + 8].try_into().expect("eight bytes"));
         assert_eq!((word(&offer[5..], 0), word(&offer[5..], 1)), (replica.applied(), 17));
-        let mut receiver = StateReceiver::new(source.slot, 17, word(&offer[5..], 2), S::default().snapshot_reader());
+        let mut receiver = StateReceiver::new(&Environment::os(), source.slot, 17, word(&offer[5..], 2), S::default().snapshot_reader());
         let (mut count, mut sender) = (0, None);
         while !receiver.has_all() {
             if let Some(range) = receiver.wants() {
                 let goes_on = sender.as_mut().is_some_and(|sender: &mut StateSender| sender.goes_on(&range));
-                sender = if goes_on { sender } else { Some(StateSender::new(&source, 5, &range)) };
+                sender = if goes_on { sender } else { Some(StateSender::new(&Environment::os(), &source, 5, &range)) };
             }
             let mut out = vec![];
             sender.as_mut().expect("it was asked").put(&mut out);
@@ -360,9 +367,9 @@ mod tests {
                 }
             }
         }
-        let (head, reader) = receiver.into_state()?;
+        let Received { head, reader, is_readable, .. } = receiver.into_state()?;
         let mut other = Replica::new(Pid::new(1), 3, 2, S::default());
-        other.adopt(&head, reader).map(|_| other)
+        other.adopt(&head, reader, is_readable).map(|_| other)
     }
 
     #[test]

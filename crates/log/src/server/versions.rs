@@ -6,8 +6,9 @@
 use super::messages::kind;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
+use crate::network::Network;
 use crate::replica::Replica;
-use heardof_net::{ClientId, Clients};
+use heardof_net::ClientId;
 use std::collections::BTreeSet;
 
 /// The question and its answer. Replicas of earlier versions answer with the list of the replicas.
@@ -41,7 +42,7 @@ impl Versions {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the replicas that have not answered that they are of this version, while it matters.
-    pub(super) fn ask_for_versions(&mut self, clients: &mut Clients) {
+    pub(super) fn ask_for_versions(&mut self, clients: &mut impl Network) {
         if self.versions.awaited && self.versions.of(&self.replica).is_some() {
             self.versions.awaited = false;
             self.waiting.nameless().into_iter().for_each(|client| self.wake(client, super::Wake::Ready));

@@ -4,7 +4,8 @@ use super::connections::{Connection, Connections};
 use super::handle::{Calls, Handle, ServerState};
 use super::{Protocol, Server, Wake};
 use crate::machine::StateMachine;
-use heardof_net::{ClientId, Clients};
+use crate::network::Network;
+use heardof_net::ClientId;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Wakes the clients for which there may be something, and those whose time is over. Returns whether any of them tries.
@@ -33,7 +34,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Notes which clients have begun to wait. Clients that have stopped waiting are read from again.
-    pub(super) fn update_waiting(&mut self, clients: &mut Clients) {
+    pub(super) fn update_waiting(&mut self, clients: &mut impl Network) {
         let mut begins = false;
         for client in std::mem::take(&mut self.waiting.turned) {
             let Some(Connection::Client(connection, flow)) = self.connections.all.get_mut(&client) else { continue };

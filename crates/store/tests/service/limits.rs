@@ -1,6 +1,6 @@
 //! Limits of the system: open files, idle connections, lines that are too long.
 
-use crate::cluster::{Client, Cluster, PATIENCE, folder, now};
+use crate::cluster::{Client, Cluster, PATIENCE, answer, folder, now, takes_part};
 use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Setup, StateMachine};
 use heardof_net::reserve_addresses;
 use std::io::{ErrorKind, Read, Write};
@@ -29,6 +29,44 @@ fn clients_leave_files_for_the_disk() {
         assert_eq!(answer.as_deref(), Some("+OK"), "write {k}: {:?}", cluster.replicas[0].try_wait());
     }
     assert!(open_files(&cluster, 0) < 150);
+}
+
+#[test]
+fn idle_clients_do_not_keep_replicas_and_health_checks_out() {
+    let mut cluster = Cluster::new(3);
+    cluster.by = vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into(); 3];
+    let mut cluster = cluster.started();
+    let addresses = cluster.client_addresses.clone();
+    assert!(addresses.iter().all(|address| takes_part(*address)));
+    cluster.kill(2);
+    assert_eq!(answer(addresses[0], "SET key value"), "+OK");
+    let connect = |address| TcpStream::connect(address).expect("the system takes it");
+    let idle: Vec<TcpStream> = addresses[..2].iter().flat_map(|address| [address; 150]).map(connect).collect();
+    cluster.replicas[2] = cluster.replica(2);
+    assert_eq!(answer(addresses[2], "STRLEN key"), ":5");
+    assert!(answer(addresses[0], "GET /health HTTP/1.0\r\n").contains("200"));
+    let mut waiting = Client::new(addresses[0], now() + PATIENCE).expect("the system takes it");
+    drop(idle);
+    assert_eq!(waiting.ask("PING").as_deref(), Some("+PONG"));
+}
+
+#[test]
+fn pipelined_reads_of_a_large_value_take_bounded_memory() {
+    let cluster = Cluster::start(1);
+    let address = cluster.client_addresses[0];
+    assert_eq!(answer(address, "SETRANGE large 1000000 x"), ":1000001");
+    let mut stream = TcpStream::connect(address).expect("it listens");
+    // After short answers, a client may have thousands of requests in flight.
+    for _ in 0..120 {
+        stream.write_all(b"GET missing\r\n").and_then(|()| stream.read_exact(&mut [0; 5])).expect("it answers");
+    }
+    stream.write_all(&b"GET large\r\n".repeat(1000)).expect("it reads");
+    // The first byte of an answer, or the end of the connection.
+    let _ = stream.read(&mut [0]);
+    let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[0].id())).expect("it runs");
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok());
+    assert!(peak.is_some_and(|kilobytes| kilobytes < 700_000), "{peak:?} KB");
+    assert_eq!(answer(address, "PING"), "+PONG");
 }
 
 #[test]

@@ -3,13 +3,13 @@
 //! A restarted process continues with its last vote. In the model it heard no process while it was down, and none of the messages that led
 //! to a vote that was not durable.
 
+use crate::{Batch, Begun};
 use heardof_algorithms::SlotVoting;
 use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
 use heardof_core::process::{Process, Round};
 use heardof_core::trace::RoundRecord;
 use heardof_core::value::{Value, digest_bytes, encoded};
 use heardof_core::{Context, Mailbox, Phase, Pid};
-use heardof_log::{Batch, Begun};
 use std::collections::BTreeMap;
 
 type State = SlotVoting<Batch>;
@@ -28,7 +28,7 @@ struct Slot {
 
 /// What was recorded of all slots, by the epoch of the replicas.
 #[derive(Default)]
-pub struct Recordings(BTreeMap<(u64, u64), Slot>);
+pub(super) struct Recordings(BTreeMap<(u64, u64), Slot>);
 
 /// A process in the model.
 struct Player {
@@ -39,18 +39,18 @@ struct Player {
 }
 
 impl Recordings {
-    pub fn begun(&mut self, epoch: u64, (me, n): (Pid, usize), begun: Begun) {
+    pub(super) fn begun(&mut self, epoch: u64, (me, n): (Pid, usize), begun: Begun) {
         let slot = self.0.entry((epoch, begun.slot)).or_insert_with(|| Slot { n, lives: (0..n).map(|_| vec![]).collect() });
         slot.lives[me.index()].push(Life { begun, rounds: vec![] });
     }
 
-    pub fn round(&mut self, epoch: u64, slot: u64, me: Pid, record: RoundRecord) {
+    pub(super) fn round(&mut self, epoch: u64, slot: u64, me: Pid, record: RoundRecord) {
         let lives = self.0.get_mut(&(epoch, slot)).map(|slot| &mut slot.lives[me.index()]);
         lives.and_then(|lives| lives.last_mut()).expect("it has begun").rounds.push(record);
     }
 
     /// How many rounds of processes there were. `decided` are told what each slot of an epoch has decided, as far as a process came to it by its rounds.
-    pub fn replay(&self, mut decided: impl FnMut(u64, u64, &Batch) -> Result<(), String>) -> Result<usize, String> {
+    pub(super) fn replay(&self, mut decided: impl FnMut(u64, u64, &Batch) -> Result<(), String>) -> Result<usize, String> {
         let mut count = 0;
         for ((epoch, number), slot) in &self.0 {
             let told = |what: String| format!("slot {number} in epoch {epoch}: {what}");

@@ -1,0 +1,144 @@
+//! The identity of a cluster, and the check whether two replicas belong to the same one.
+//!
+//! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The first one in the log counts. Until a
+//! replica knows the charter, it is recognised by the founders of its log.
+
+use crate::injected_bug::{Bug, injected};
+use std::fmt;
+use std::str::FromStr;
+
+/// The version of the protocol between replicas that this release speaks. Charters exist since 2; earlier releases report nothing.
+pub(crate) const PROTOCOL: u32 = 2;
+
+/// The identity of a cluster: a random number that is drawn once, and that all its replicas store. It is shown as 32 hexadecimal digits.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct ClusterId(pub(crate) u128);
+
+impl fmt::Display for ClusterId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:032x}", self.0)
+    }
+}
+
+/// The numbers by which the replicas that began a log knew each other. Two such lists of one log share a number: of any two founders, at
+/// least one has heard the other in the life in which that one began. Empty if a replica has not begun the log.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Founders(pub(crate) Vec<u64>);
+
+impl Founders {
+    fn exclude(&self, other: &Founders) -> bool {
+        !self.0.is_empty() && !other.0.is_empty() && !self.0.iter().any(|founder| other.0.contains(founder))
+    }
+
+    pub(crate) fn parse(words: &[&str]) -> Option<Founders> {
+        words.iter().map(|word| word.parse().ok()).collect::<Option<_>>().map(Founders)
+    }
+}
+
+/// Each number with a space before it.
+impl fmt::Display for Founders {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|founder| write!(f, " {founder}"))
+    }
+}
+
+/// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all members speak [`PROTOCOL`] 2.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Charter {
+    pub(crate) id: ClusterId,
+    pub(crate) founders: Founders,
+}
+
+impl fmt::Display for Charter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "cluster {}{}", self.id, self.founders)
+    }
+}
+
+impl FromStr for Charter {
+    type Err = ();
+    fn from_str(line: &str) -> Result<Charter, ()> {
+        let ["cluster", id, ref founders @ ..] = line.split(' ').collect::<Vec<_>>()[..] else { return Err(()) };
+        Ok(Charter { id: ClusterId(u128::from_str_radix(id, 16).map_err(drop)?), founders: Founders::parse(founders).ok_or(())? })
+    }
+}
+
+/// What a replica says about its cluster, in the first message of each connection.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Credentials {
+    /// Its release knows no charters.
+    #[default]
+    EarlierRelease,
+    /// It does not know a charter yet.
+    Founded(Founders),
+    Chartered(Charter),
+}
+
+/// Why two replicas must not work together.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Mismatch {
+    /// This cluster has an identity, which the release of the other replica cannot check.
+    EarlierRelease,
+    Identity {
+        own: ClusterId,
+        theirs: ClusterId,
+    },
+    Founders,
+}
+
+impl fmt::Display for Mismatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Mismatch::EarlierRelease => f.write_str("the other replica runs an earlier release, but this cluster is upgraded"),
+            Mismatch::Identity { own, theirs } => write!(f, "cluster {own} here, {theirs} there"),
+            Mismatch::Founders => f.write_str("the logs were begun by different replicas"),
+        }
+    }
+}
+
+impl Credentials {
+    pub(crate) fn charter(&self) -> Option<&Charter> {
+        if let Credentials::Chartered(charter) = self { Some(charter) } else { None }
+    }
+
+    /// Whether a replica with these credentials may work with one that has `theirs`.
+    #[inline]
+    pub(crate) fn admit(&self, theirs: &Credentials) -> Result<(), Mismatch> {
+        use Credentials::{Chartered, EarlierRelease, Founded};
+        match (self, theirs) {
+            _ if injected(Bug::IdentityUnchecked) => Ok(()),
+            (Chartered(own), Chartered(theirs)) if own.id == theirs.id => Ok(()),
+            (Chartered(own), Chartered(theirs)) => Err(Mismatch::Identity { own: own.id, theirs: theirs.id }),
+            (Chartered(_), EarlierRelease) | (EarlierRelease, Chartered(_)) => Err(Mismatch::EarlierRelease),
+            (Founded(own) | Chartered(Charter { founders: own, .. }), Founded(theirs) | Chartered(Charter { founders: theirs, .. }))
+                if own.exclude(theirs) =>
+            {
+                Err(Mismatch::Founders)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replicas_of_different_clusters_are_told_apart() {
+        let founded = |founders: &[u64]| Credentials::Founded(Founders(founders.into()));
+        let chartered = |text: &str| Credentials::Chartered(text.parse().expect("a charter"));
+        for (one, other, is_admitted) in [
+            (chartered("cluster a 1 2"), chartered("cluster a 1 2"), true),
+            (chartered("cluster a 1 2"), chartered("cluster b 1 2"), false),
+            (chartered("cluster a 1 2"), founded(&[2, 3]), true),
+            (chartered("cluster a 1 2"), founded(&[3, 4]), false),
+            (chartered("cluster a 1 2"), founded(&[]), true),
+            (chartered("cluster a"), Credentials::EarlierRelease, false),
+            (founded(&[1]), founded(&[2]), false),
+            (founded(&[1]), Credentials::EarlierRelease, true),
+        ] {
+            assert_eq!([one.admit(&other).is_ok(), other.admit(&one).is_ok()], [is_admitted; 2], "{one:?}, {other:?}");
+        }
+    }
+}

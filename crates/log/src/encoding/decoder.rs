@@ -1,0 +1,574 @@
+//! The serde `Deserializer` of format 2. For example, it reads `9F 01 F5 FF` as `(1, true)`, and refuses to read it as `(1,)`.
+//!
+//! The hot functions are inlined only in optimised builds. Without optimisation, inlining would enlarge the recursive stack frames.
+
+use super::census::MaybeCensus;
+use super::error::{DecodeError, fail};
+use super::input::{Content, Input, Result, Slice};
+use super::scalar::visit_scalar;
+use super::wire::{self, Head, Length, MAX_DEPTH};
+use serde::de::value::{BorrowedStrDeserializer, StrDeserializer};
+use serde::de::{self, DeserializeOwned, DeserializeSeed, Error as _, Unexpected, Visitor};
+use std::mem;
+
+/// What happens to an unknown field whose value is empty.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum EmptyFields {
+    Drop,
+    Refuse,
+}
+
+/// Reads one value.
+pub(super) struct Decoder<'r, I, C> {
+    /// Whether serde may have buffered a part of the value, so that the decoder has not seen every loss.
+    pub(super) has_buffered: bool,
+    /// The unknown empty fields.
+    pub(super) dropped: Vec<String>,
+    input: I,
+    depth: usize,
+    retired: &'r [&'r str],
+    empty_fields: EmptyFields,
+    census: C,
+    /// The last field name, if its struct does not list it.
+    unknown_field: Option<Box<UnknownField>>,
+}
+
+struct UnknownField {
+    name: String,
+    /// The name of the struct, if this is its first field. `#[serde(tag = "..")]` on a struct writes such a field and never reads it.
+    tag_value: Option<&'static str>,
+}
+
+impl<'r, C: MaybeCensus<'r>> Decoder<'r, Slice<'_>, C> {
+    /// Reads a value that fills the slice.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn read_all<T: DeserializeOwned>(&mut self) -> Result<T> {
+        let value = self.read()?;
+        if self.input.is_empty() { Ok(value) } else { fail(DecodeError::TrailingBytes) }
+    }
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Decoder<'r, I, C> {
+    #[inline]
+    pub(super) fn new(input: I, retired: &'r [&'r str], empty_fields: EmptyFields, census: C) -> Self {
+        Decoder { has_buffered: false, dropped: Vec::new(), input, depth: 0, retired, empty_fields, census, unknown_field: None }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn read<T: DeserializeOwned>(&mut self) -> Result<T> {
+        let value = T::deserialize(&mut *self)?;
+        // An error leaves its level open. If `Deserialize` discarded that error, it has continued at a wrong position.
+        if self.depth == 0 { Ok(value) } else { Err(Box::custom("`Deserialize` discarded an error inside a nested value")) }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn byte(&mut self) -> Result<u8> {
+        self.input.array().map(|[byte]| byte)
+    }
+
+    /// Reads the argument of an initial byte (RFC 8949, section 3).
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn argument(&mut self, initial: u8) -> Result<u64> {
+        match initial & 0x1F {
+            small @ ..24 => Ok(small.into()),
+            24 => self.byte().map(u64::from),
+            25 => self.input.array().map(|bytes| u16::from_be_bytes(bytes).into()),
+            26 => self.input.array().map(|bytes| u32::from_be_bytes(bytes).into()),
+            27 => self.input.array().map(u64::from_be_bytes),
+            _ => fail(DecodeError::Malformed { byte: initial }),
+        }
+    }
+
+    /// Reads the argument of the next item if it has this major type. This is the fast path for an expected type.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn argument_of(&mut self, major: u8) -> Result<Option<u64>> {
+        let initial = self.input.peek()?;
+        if !(major..=major | 27).contains(&initial) {
+            return Ok(None);
+        }
+        self.byte()?;
+        self.argument(initial).map(Some)
+    }
+
+    /// Consumes the next byte if it is `expected`.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn accept(&mut self, expected: u8) -> Result<bool> {
+        if self.input.peek()? == expected { self.byte().map(|_| true) } else { Ok(false) }
+    }
+
+    #[inline]
+    fn count(&mut self, head: Head) {
+        if let Some(census) = self.census.get() {
+            census.count(head, &[]);
+        }
+    }
+
+    /// Reads and counts any head. A string is counted later, with its content.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn head(&mut self) -> Result<Head> {
+        let initial = self.byte()?;
+        let head = match initial {
+            wire::INDEFINITE_ARRAY => Head::Array(Length::Record),
+            wire::INDEFINITE_MAP => Head::Map(Length::Record),
+            wire::UNSIGNED..wire::NEGATIVE => Head::Unsigned(self.argument(initial)?),
+            wire::NEGATIVE..wire::BYTES => Head::Negative(self.argument(initial)?),
+            wire::BYTES..wire::TEXT => return self.argument(initial).map(Head::Bytes),
+            wire::TEXT..wire::ARRAY => return self.argument(initial).map(Head::Text),
+            wire::ARRAY..wire::INDEFINITE_ARRAY => Head::Array(Length::Known(self.argument(initial)?)),
+            wire::MAP..wire::INDEFINITE_MAP => Head::Map(Length::Known(self.argument(initial)?)),
+            wire::BIG_UNSIGNED if self.accept(wire::SIXTEEN_BYTES)? => Head::BigUnsigned(self.input.array()?),
+            wire::BIG_NEGATIVE if self.accept(wire::SIXTEEN_BYTES)? => Head::BigNegative(self.input.array()?),
+            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_ARRAY)? => Head::Array(Length::Unknown),
+            wire::UNKNOWN_LENGTH if self.accept(wire::INDEFINITE_MAP)? => Head::Map(Length::Unknown),
+            wire::SOME => Head::Some,
+            wire::FALSE => Head::Bool(false),
+            wire::TRUE => Head::Bool(true),
+            wire::NONE => Head::None,
+            wire::UNIT => Head::Unit,
+            wire::F32 => Head::F32(f32::from_be_bytes(self.input.array()?)),
+            wire::F64 => Head::F64(f64::from_be_bytes(self.input.array()?)),
+            byte => return fail(DecodeError::Malformed { byte }),
+        };
+        self.count(head);
+        Ok(head)
+    }
+
+    /// Reads and counts the content of the string that begins with `head`.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn content<T>(&mut self, head: impl Fn(u64) -> Head, length: u64, visit: impl FnOnce(Content<'de, '_>) -> Result<T>) -> Result<T> {
+        self.input.content(length, |content| {
+            if let Some(census) = self.census.get() {
+                census.count(head(length), content.bytes());
+            }
+            visit(content)
+        })
+    }
+
+    #[inline]
+    fn text<V: Visitor<'de>>(&mut self, length: u64, visitor: V) -> Result<V::Value> {
+        self.content(Head::Text, length, |content| match content {
+            Content::Borrowed(bytes) => visitor.visit_borrowed_str(utf8(bytes)?),
+            Content::Transient(bytes) => visitor.visit_str(utf8(bytes)?),
+            Content::Owned(bytes) => visitor.visit_string(String::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))?),
+        })
+    }
+
+    #[inline]
+    fn bytes<V: Visitor<'de>>(&mut self, length: u64, visitor: V) -> Result<V::Value> {
+        self.content(Head::Bytes, length, |content| match content {
+            Content::Borrowed(bytes) => visitor.visit_borrowed_bytes(bytes),
+            Content::Transient(bytes) => visitor.visit_bytes(bytes),
+            Content::Owned(bytes) => visitor.visit_byte_buf(bytes),
+        })
+    }
+
+    /// Reads the name of a field or variant if it is among `candidates`. This avoids the validation of UTF-8.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn known_name(&mut self, candidates: &'static [&'static str]) -> Result<Option<&'static str>> {
+        let name = self.input.short_text_among(candidates)?;
+        if let (Some(name), Some(census)) = (name, self.census.get()) {
+            census.count(Head::Text(name.len() as u64), name.as_bytes());
+        }
+        Ok(name)
+    }
+
+    /// Reads the name of any field or variant. If `known` lacks it, it is kept for `ignore`.
+    #[inline(never)]
+    fn any_name<S: DeserializeSeed<'de>>(&mut self, seed: S, known: &[&str], tag_value: Option<&'static str>) -> Result<S::Value> {
+        let Some(length) = self.argument_of(wire::TEXT)? else { return self.mismatch(&"the name of a field or variant") };
+        let (value, unknown_field) = self.content(Head::Text, length, |content| {
+            let name = utf8(content.bytes())?;
+            let value = seed.deserialize(StrDeserializer::<Box<DecodeError>>::new(name))?;
+            Ok((value, (!known.contains(&name)).then(|| Box::new(UnknownField { name: name.into(), tag_value }))))
+        })?;
+        self.unknown_field = unknown_field;
+        Ok(value)
+    }
+
+    /// Reports that the next item is not what the type expects.
+    #[cold]
+    fn mismatch<T>(&mut self, expected: &dyn de::Expected) -> Result<T> {
+        // The item may be read only in part, so its level stays open.
+        self.depth += 1;
+        let found = match self.head()? {
+            Head::Array(_) => Unexpected::Seq,
+            Head::Map(_) => Unexpected::Map,
+            Head::Text(_) | Head::Bytes(_) => Unexpected::Other("string"),
+            Head::None | Head::Some => Unexpected::Option,
+            Head::Unit => Unexpected::Unit,
+            Head::Bool(value) => Unexpected::Bool(value),
+            _ => Unexpected::Other("number"),
+        };
+        Err(Box::invalid_type(found, expected))
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        self.depth += 1;
+        if self.depth > MAX_DEPTH {
+            return fail(DecodeError::TooDeep);
+        }
+        let result = read(self);
+        self.depth -= usize::from(result.is_ok());
+        result
+    }
+
+    /// Reads an array or map after its head, and checks that `read` has consumed all of it.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn container<T>(&mut self, length: Length, read: impl FnOnce(&mut Items<'_, Self>) -> Result<T>) -> Result<T> {
+        self.nested(|decoder| {
+            let remaining = if let Length::Known(length) = length { Some(length) } else { None };
+            let mut items = Items { decoder, remaining };
+            let value = read(&mut items)?;
+            if items.advance()? {
+                return fail(DecodeError::ExtraElements);
+            }
+            if let Some(census) = items.decoder.census.get() {
+                census.close();
+            }
+            Ok(value)
+        })
+    }
+
+    /// Passes the next item to `visitor` as it is stored.
+    #[inline(never)]
+    fn stored<V: Visitor<'de>>(&mut self, visitor: V) -> Result<V::Value> {
+        let head = self.head()?;
+        self.visit(head, visitor)
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn visit<V: Visitor<'de>>(&mut self, head: Head, visitor: V) -> Result<V::Value> {
+        match head {
+            Head::Some => self.nested(|decoder| visitor.visit_some(decoder)),
+            Head::Text(length) => self.text(length, visitor),
+            Head::Bytes(length) => self.bytes(length, visitor),
+            Head::Array(length) => self.container(length, |items| visitor.visit_seq(items)),
+            Head::Map(length) => self.container(length, |items| visitor.visit_map(items)),
+            scalar => visit_scalar(scalar, visitor),
+        }
+    }
+
+    /// Consumes one item. Returns whether it is empty.
+    fn skip(&mut self) -> Result<bool> {
+        let head = self.head()?;
+        match head {
+            Head::Some => self.nested(Self::skip).map(|_| false),
+            Head::Text(length) => self.content(Head::Text, length, |_| Ok(length == 0)),
+            Head::Bytes(length) => self.content(Head::Bytes, length, |_| Ok(length == 0)),
+            Head::Array(length) | Head::Map(length) => self.container(length, |items| {
+                let mut is_empty = true;
+                while items.advance()? {
+                    if matches!(head, Head::Map(_)) {
+                        items.decoder.skip()?;
+                    }
+                    is_empty &= items.decoder.skip()? && length == Length::Record;
+                }
+                Ok(is_empty)
+            }),
+            scalar => Ok(scalar.is_empty_scalar()),
+        }
+    }
+
+    /// Consumes a value that the type ignores, if the loss is permitted.
+    #[cold]
+    fn ignore(&mut self) -> Result {
+        let UnknownField { name, tag_value } =
+            self.unknown_field.take().map_or(UnknownField { name: "_".into(), tag_value: None }, |field| *field);
+        let is_retired = self.retired.contains(&name.as_str());
+        let tag_length = if tag_value.is_some() && !is_retired { self.argument_of(wire::TEXT)? } else { None };
+        let is_empty = if let Some(length) = tag_length {
+            if self.content(Head::Text, length, |content| Ok(Some(content.bytes()) == tag_value.map(str::as_bytes)))? {
+                return Ok(());
+            }
+            length == 0
+        } else {
+            if let Some(census) = self.census.get() {
+                census.ignore_field();
+            }
+            self.skip()?
+        };
+        if is_retired {
+            Ok(())
+        } else if is_empty && self.empty_fields == EmptyFields::Drop {
+            if self.dropped.last() != Some(&name) {
+                self.dropped.push(name);
+            }
+            Ok(())
+        } else {
+            fail(DecodeError::UnknownField { name })
+        }
+    }
+}
+
+#[inline]
+fn utf8(bytes: &[u8]) -> Result<&str> {
+    str::from_utf8(bytes).or_else(|_| fail(DecodeError::InvalidUtf8))
+}
+
+/// Defines methods that try the major type that they expect, and otherwise let the visitor judge the stored item.
+macro_rules! expect {
+    ($major:path, |$decoder:ident, $argument:ident, $visitor:ident| $visit:expr, $($method:ident)*) => { $(
+        #[cfg_attr(not(debug_assertions), inline(always))]
+        fn $method<V: Visitor<'de>>(self, $visitor: V) -> Result<V::Value> {
+            let $decoder = self;
+            match $decoder.argument_of($major)? {
+                Some($argument) => $visit,
+                None => $decoder.stored($visitor),
+            }
+        }
+    )* };
+}
+
+macro_rules! as_stored {
+    ($($method:ident($($type:ty),*))*) => { $(
+        fn $method<V: Visitor<'de>>(self, $(_: $type,)* visitor: V) -> Result<V::Value> {
+            self.stored(visitor)
+        }
+    )* };
+}
+
+macro_rules! floats {
+    ($($method:ident: $exact:ident, $visit:ident;)*) => { $(
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+            let head = self.head()?;
+            match head.$exact() {
+                Some(number) => visitor.$visit(number),
+                None if head.is_number() => fail(DecodeError::InexactNumber),
+                None => self.visit(head, visitor),
+            }
+        }
+    )* };
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::Deserializer<'de> for &mut Decoder<'r, I, C> {
+    type Error = Box<DecodeError>;
+
+    expect! {
+        wire::UNSIGNED, |decoder, n, visitor| { decoder.count(Head::Unsigned(n)); visitor.visit_u64(n) },
+        deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64
+    }
+    expect! { wire::TEXT, |decoder, length, visitor| decoder.text(length, visitor), deserialize_str deserialize_string }
+    expect! { wire::BYTES, |decoder, length, visitor| decoder.bytes(length, visitor), deserialize_bytes deserialize_byte_buf }
+    floats! {
+        deserialize_f32: exact_f32, visit_f32;
+        deserialize_f64: exact_f64, visit_f64;
+    }
+    as_stored! {
+        deserialize_bool() deserialize_u128() deserialize_i128() deserialize_char() deserialize_identifier() deserialize_unit()
+        deserialize_unit_struct(&'static str) deserialize_seq() deserialize_map()
+    }
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        self.has_buffered = true;
+        let was_buffering = self.census.get().is_some_and(|census| mem::replace(&mut census.is_buffering, true));
+        let result = self.stored(visitor);
+        if let Some(census) = self.census.get() {
+            census.is_buffering = was_buffering;
+        }
+        result
+    }
+
+    #[inline]
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        if self.accept(wire::NONE)? {
+            self.count(Head::None);
+            return visitor.visit_none();
+        }
+        // The tag is optional, so that a program can change `T` to `Option<T>`.
+        if self.accept(wire::SOME)? {
+            self.count(Head::Some);
+        }
+        self.nested(|decoder| visitor.visit_some(decoder))
+    }
+
+    #[inline]
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &'static str, visitor: V) -> Result<V::Value> {
+        self.nested(|decoder| visitor.visit_newtype_struct(decoder))
+    }
+
+    #[inline]
+    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value> {
+        if !self.accept(wire::INDEFINITE_ARRAY)? {
+            return self.stored(visitor);
+        }
+        self.count(Head::Array(Length::Record));
+        self.container(Length::Record, |items| visitor.visit_seq(items))
+    }
+
+    #[inline]
+    fn deserialize_tuple_struct<V: Visitor<'de>>(self, _: &'static str, length: usize, visitor: V) -> Result<V::Value> {
+        self.deserialize_tuple(length, visitor)
+    }
+
+    #[inline]
+    fn deserialize_struct<V: Visitor<'de>>(self, name: &'static str, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+        let length = if self.accept(wire::INDEFINITE_MAP)? {
+            self.count(Head::Map(Length::Record));
+            Length::Record
+        } else if matches!(self.input.peek()?, wire::MAP..wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH) {
+            let Head::Map(length) = self.head()? else { return self.nested(|_| Err(Box::invalid_type(Unexpected::Seq, &visitor))) };
+            length
+        } else {
+            // Serde would assign the elements of an array to the fields by position.
+            return self.mismatch(&visitor);
+        };
+        self.container(length, |items| visitor.visit_map(Fields { items, name, known, index: 0 }))
+    }
+
+    #[inline]
+    fn deserialize_enum<V: Visitor<'de>>(self, _: &'static str, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+        if !self.accept(wire::MAP | 1)? {
+            return visitor.visit_enum(Variant { decoder: self, known, has_content: false });
+        }
+        self.count(Head::Map(Length::Known(1)));
+        // `Variant` reads the only entry, so none remains for `items`.
+        self.container(Length::Known(0), |items| visitor.visit_enum(Variant { decoder: &mut *items.decoder, known, has_content: true }))
+    }
+
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        self.ignore()?;
+        visitor.visit_unit()
+    }
+
+    fn is_human_readable(&self) -> bool {
+        true
+    }
+}
+
+/// The elements of an array, or the entries of a map.
+struct Items<'a, D> {
+    decoder: &'a mut D,
+    /// `None` until the break of an indefinite length is read.
+    remaining: Option<u64>,
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> Items<'_, Decoder<'r, I, C>> {
+    /// Moves to the next element or entry. Returns whether there is one.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn advance(&mut self) -> Result<bool> {
+        match &mut self.remaining {
+            Some(0) => return Ok(false),
+            Some(remaining) => *remaining -= 1,
+            None if self.decoder.accept(wire::BREAK)? => {
+                self.remaining = Some(0);
+                return Ok(false);
+            }
+            None => {}
+        }
+        Ok(true)
+    }
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::SeqAccess<'de> for Items<'_, Decoder<'r, I, C>> {
+    type Error = Box<DecodeError>;
+
+    #[inline]
+    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        if self.advance()? { seed.deserialize(&mut *self.decoder).map(Some) } else { Ok(None) }
+    }
+
+    fn size_hint(&self) -> Option<usize> {
+        self.remaining.map(|remaining| remaining.min(self.decoder.input.max_size_hint() as u64) as usize)
+    }
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de> for Items<'_, Decoder<'r, I, C>> {
+    type Error = Box<DecodeError>;
+
+    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        de::SeqAccess::next_element_seed(self, seed)
+    }
+
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        seed.deserialize(&mut *self.decoder)
+    }
+
+    fn size_hint(&self) -> Option<usize> {
+        de::SeqAccess::size_hint(self)
+    }
+}
+
+/// The fields of a struct.
+struct Fields<'a, 'b, D> {
+    items: &'a mut Items<'b, D>,
+    name: &'static str,
+    known: &'static [&'static str],
+    index: usize,
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::MapAccess<'de> for Fields<'_, '_, Decoder<'r, I, C>> {
+    type Error = Box<DecodeError>;
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        if !self.items.advance()? {
+            return Ok(None);
+        }
+        // Fields are usually stored in the order of their declaration.
+        let candidates = self.known.get(self.index..).unwrap_or_default();
+        self.index += 1;
+        let decoder = &mut *self.items.decoder;
+        match decoder.known_name(candidates)? {
+            Some(name) => seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some),
+            None => decoder.any_name(seed, self.known, (self.index == 1 && !self.name.is_empty()).then_some(self.name)).map(Some),
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        seed.deserialize(&mut *self.items.decoder)
+    }
+}
+
+/// A variant of an externally tagged enum.
+struct Variant<'a, D> {
+    decoder: &'a mut D,
+    known: &'static [&'static str],
+    has_content: bool,
+}
+
+impl<'a, D> Variant<'a, D> {
+    #[inline]
+    fn content(self) -> Result<&'a mut D> {
+        if self.has_content { Ok(self.decoder) } else { Err(Box::invalid_type(Unexpected::UnitVariant, &"a variant with content")) }
+    }
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::EnumAccess<'de> for Variant<'_, Decoder<'r, I, C>> {
+    type Error = Box<DecodeError>;
+    type Variant = Self;
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self)> {
+        let variant = match self.decoder.known_name(self.known)? {
+            Some(name) => seed.deserialize(BorrowedStrDeserializer::new(name)),
+            None => self.decoder.any_name(seed, self.known, None),
+        };
+        Ok((variant?, self))
+    }
+}
+
+impl<'r, 'de, I: Input<'de>, C: MaybeCensus<'r>> de::VariantAccess<'de> for Variant<'_, Decoder<'r, I, C>> {
+    type Error = Box<DecodeError>;
+
+    #[inline]
+    fn unit_variant(self) -> Result {
+        if self.has_content { Err(Box::invalid_type(Unexpected::Other("variant with content"), &"a unit variant")) } else { Ok(()) }
+    }
+
+    #[inline]
+    fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value> {
+        seed.deserialize(self.content()?)
+    }
+
+    #[inline]
+    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
+        de::Deserializer::deserialize_tuple(self.content()?, length, visitor)
+    }
+
+    #[inline]
+    fn struct_variant<V: Visitor<'de>>(self, known: &'static [&'static str], visitor: V) -> Result<V::Value> {
+        de::Deserializer::deserialize_struct(self.content()?, "", known, visitor)
+    }
+}

@@ -1,0 +1,159 @@
+//! What a replica needs of its machine: wall clock, random numbers, background jobs and files. The network is in `network`.
+//!
+//! The simulation implements these traits, and so runs the code that ships.
+
+use crate::fs::{FileSystem, OsFiles};
+use std::fmt;
+use std::hash::{BuildHasher, Hasher, RandomState};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// Work for a [`Worker`].
+pub(crate) type Task = Box<dyn FnOnce() + Send>;
+
+/// The clock, randomness and threads of a machine.
+pub(crate) trait System: Send + Sync {
+    /// Wall-clock milliseconds since 1970.
+    fn unix_time(&self) -> u64;
+    /// A number that no other call returns, on any machine.
+    fn random(&self) -> u64;
+    /// Starts a background thread.
+    fn worker(&self) -> Box<dyn Worker>;
+    /// Pauses the calling background job.
+    fn pause(&self, duration: Duration);
+}
+
+/// A background thread. It runs its tasks in order, also after this handle is dropped.
+pub(crate) trait Worker: Send + Sync {
+    /// Queues a task. The simulation runs each task in one step, so a task must not wait for the replica.
+    fn submit(&self, task: Task);
+    /// Blocks until all queued tasks have run.
+    fn drain(&self);
+}
+
+/// The machine of a replica.
+#[derive(Clone)]
+pub(crate) struct Environment {
+    pub(crate) system: Arc<dyn System>,
+    pub(crate) files: Arc<dyn FileSystem>,
+    /// Sizes of journals and of the retained log are divided by this. The simulation reaches their limits with few commands.
+    pub(crate) size_divisor: u64,
+}
+
+impl Environment {
+    /// The operating system.
+    pub(crate) fn os() -> Environment {
+        Environment { system: Arc::new(Os), files: Arc::new(OsFiles), size_divisor: 1 }
+    }
+
+    /// A size limit on this machine.
+    #[inline]
+    pub(crate) fn scaled(&self, bytes: u64) -> u64 {
+        bytes / self.size_divisor
+    }
+
+    /// Runs `work` on a new background thread.
+    pub(crate) fn spawn<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Job<T> {
+        Job::on(self.system.worker(), work)
+    }
+
+    /// Drops a large value in the background, so that clients do not wait for that.
+    #[inline]
+    pub(crate) fn free<T: Send + 'static>(&self, value: Option<T>) {
+        if let Some(value) = value {
+            self.system.worker().submit(Box::new(move || drop(value)));
+        }
+    }
+}
+
+impl fmt::Debug for Environment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Environment")
+    }
+}
+
+/// A background computation. It continues when this is dropped.
+pub(crate) struct Job<T> {
+    worker: Box<dyn Worker>,
+    result: Arc<Mutex<Option<std::thread::Result<T>>>>,
+}
+
+impl<T: Send + 'static> Job<T> {
+    /// Runs `work` after the tasks that `worker` already has.
+    pub(crate) fn on(worker: Box<dyn Worker>, work: impl FnOnce() -> T + Send + 'static) -> Job<T> {
+        let result = Arc::new(Mutex::new(None));
+        let shared = result.clone();
+        worker.submit(Box::new(move || {
+            let outcome = catch_unwind(AssertUnwindSafe(work));
+            *lock(&shared) = Some(outcome);
+        }));
+        Job { worker, result }
+    }
+
+    pub(crate) fn is_finished(&self) -> bool {
+        lock(&self.result).is_some()
+    }
+
+    /// Blocks until the job has finished. Returns its result or its panic.
+    pub(crate) fn join(self) -> std::thread::Result<T> {
+        if !self.is_finished() {
+            self.worker.drain();
+        }
+        lock(&self.result).take().unwrap_or_else(|| Err(Box::new("the background thread exited before the job ran")))
+    }
+}
+
+impl<T> fmt::Debug for Job<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Job")
+    }
+}
+
+/// Locks a mutex whose content stays valid if its holder panics.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// A random number. The standard library seeds the keys of its hash maps from the operating system.
+pub(crate) fn random_number() -> u64 {
+    RandomState::new().build_hasher().finish()
+}
+
+struct Os;
+
+impl System for Os {
+    fn unix_time(&self) -> u64 {
+        heardof_net::unix_time()
+    }
+
+    fn random(&self) -> u64 {
+        random_number()
+    }
+
+    fn worker(&self) -> Box<dyn Worker> {
+        let (tasks, queue) = channel::<Task>();
+        std::thread::spawn(move || queue.into_iter().for_each(|task| task()));
+        Box::new(tasks)
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "only background jobs pause")]
+    fn pause(&self, duration: Duration) {
+        std::thread::sleep(duration);
+    }
+}
+
+impl Worker for Sender<Task> {
+    fn submit(&self, task: Task) {
+        // Sending fails only if an earlier task has panicked, which `Job::join` reports.
+        let _ = self.send(task);
+    }
+
+    fn drain(&self) {
+        let (done, wait) = channel::<()>();
+        self.submit(Box::new(move || drop(done)));
+        // The channel closes when the task runs or is dropped.
+        let _ = wait.recv();
+    }
+}

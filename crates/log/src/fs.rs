@@ -1,0 +1,135 @@
+//! The file system of a replica. Files and directories are created so that only their owner can read them.
+
+use heardof_net::FileLock;
+use std::io::{self, Read, Seek, Write};
+use std::path::Path;
+
+/// An exclusive lock, which is released when this is dropped.
+pub(crate) type Lock = Box<dyn Send + Sync>;
+
+/// How a file is opened.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// For reading. The file must exist.
+    Read,
+    /// For writing. It is created if it is missing, and keeps its content otherwise.
+    Write,
+    /// For writing. It is created or emptied.
+    Create,
+}
+
+/// An open file.
+pub(crate) trait File: Read + Write + Seek + Send + Sync {
+    fn length(&self) -> io::Result<u64>;
+    fn set_length(&mut self, length: u64) -> io::Result<()>;
+    /// Makes the content durable.
+    fn sync_data(&mut self) -> io::Result<()>;
+    /// Makes the content and all metadata durable.
+    fn sync_all(&mut self) -> io::Result<()>;
+}
+
+/// The file operations that a replica uses. A change of a directory is durable after [`sync_directory`](FileSystem::sync_directory).
+pub(crate) trait FileSystem: Send + Sync {
+    /// Creates a directory and its missing ancestors, durably.
+    fn create_directory(&self, path: &Path) -> io::Result<()>;
+    fn sync_directory(&self, path: &Path) -> io::Result<()>;
+    /// The names in a directory.
+    fn list(&self, path: &Path) -> io::Result<Vec<String>>;
+    /// Locks a file; `None` if it is locked already.
+    fn lock(&self, path: &Path) -> io::Result<Option<Lock>>;
+    fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>>;
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
+    fn remove(&self, path: &Path) -> io::Result<()>;
+
+    /// Reads a whole file; `None` if it does not exist.
+    fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
+        let mut bytes = vec![];
+        match self.open(path, Mode::Read) {
+            Ok(mut file) => file.read_to_end(&mut bytes).map(|_| Some(bytes)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Replaces a small file atomically and durably.
+    fn replace(&self, path: &Path, content: &[u8]) -> io::Result<()> {
+        let new = path.with_extension("new");
+        let mut file = self.open(&new, Mode::Create)?;
+        file.write_all(content)?;
+        file.sync_all()?;
+        self.rename(&new, path)?;
+        self.sync_directory(parent(path))
+    }
+}
+
+/// The directory that contains `path`.
+fn parent(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// The files of the operating system.
+pub(crate) struct OsFiles;
+
+impl FileSystem for OsFiles {
+    fn create_directory(&self, path: &Path) -> io::Result<()> {
+        let missing: Vec<&Path> = path.ancestors().take_while(|path| !path.as_os_str().is_empty() && !path.is_dir()).collect();
+        std::fs::create_dir_all(parent(path))?;
+        let mut builder = std::fs::DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        builder.recursive(true).create(path)?;
+        missing.into_iter().try_for_each(|created| self.sync_directory(parent(created)))
+    }
+
+    fn sync_directory(&self, path: &Path) -> io::Result<()> {
+        std::fs::File::open(path)?.sync_all()
+    }
+
+    fn list(&self, path: &Path) -> io::Result<Vec<String>> {
+        std::fs::read_dir(path)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+    }
+
+    fn lock(&self, path: &Path) -> io::Result<Option<Lock>> {
+        Ok(FileLock::acquire(path)?.map(|lock| Box::new(lock) as Lock))
+    }
+
+    fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>> {
+        let mut options = std::fs::OpenOptions::new();
+        options.read(mode == Mode::Read).write(mode != Mode::Read).create(mode != Mode::Read).truncate(mode == Mode::Create);
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        let file = options.open(path)?;
+        #[cfg(unix)]
+        if mode == Mode::Write {
+            // A file that is reused may come from a release that let everybody read it. Some file systems have no permissions.
+            let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
+        }
+        Ok(Box::new(file))
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        std::fs::rename(from, to)
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        std::fs::remove_file(path)
+    }
+}
+
+impl File for std::fs::File {
+    fn length(&self) -> io::Result<u64> {
+        Ok(self.metadata()?.len())
+    }
+
+    fn set_length(&mut self, length: u64) -> io::Result<()> {
+        self.set_len(length)
+    }
+
+    fn sync_data(&mut self) -> io::Result<()> {
+        std::fs::File::sync_data(self)
+    }
+
+    fn sync_all(&mut self) -> io::Result<()> {
+        std::fs::File::sync_all(self)
+    }
+}

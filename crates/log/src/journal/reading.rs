@@ -1,0 +1,106 @@
+//! Reads the journals that were written since a snapshot, the oldest first.
+
+use super::batches::{Tail, visit_journal};
+use super::{LIVES, MARK, STANDING, read_vote};
+use crate::batch::Batch;
+use crate::replica::{Incarnations, Past, Vote};
+use crate::standing::Standing;
+use heardof_node::storage::{Owner, Refusal};
+use std::collections::BTreeMap;
+use std::io::{self, Cursor, Read, Seek};
+use std::ops::Range;
+
+/// What the journals so far say.
+#[derive(Default)]
+pub(crate) struct Reading {
+    past: Past,
+    standing: Standing,
+    /// The slots whose last vote is also their decision, for each journal.
+    known: Vec<Range<u64>>,
+    entries: BTreeMap<u64, SlotEntry>,
+}
+
+/// The last entry for a slot.
+enum SlotEntry {
+    Decided(Batch),
+    Voted(Vote),
+}
+
+impl SlotEntry {
+    fn batch(&self) -> &Batch {
+        let (SlotEntry::Decided(batch) | SlotEntry::Voted(Vote { x: batch, .. })) = self;
+        batch
+    }
+}
+
+impl Reading {
+    /// Reads the next journal. After a refusal, nothing that was read may be used.
+    pub(crate) fn journal(&mut self, owner: &Owner, file: impl Read + Seek) -> io::Result<Result<Tail, Refusal>> {
+        let (mut known, mut is_understood) = (0..0, true);
+        let tail =
+            visit_journal(owner, file, &mut |slot, round, bytes| is_understood &= self.put(slot, round, bytes, &mut known).is_some())?;
+        self.known.push(known);
+        let unknown = Refusal::Damaged { at: 0, why: "an entry cannot be decoded; it may be of a later release" };
+        Ok(tail.and_then(|tail| if is_understood { Ok(tail) } else { Err(unknown) }))
+    }
+
+    /// Takes an entry, which replaces earlier ones of its slot. `None` if it is malformed.
+    fn put(&mut self, slot: u64, round: Option<u64>, bytes: &[u8], known: &mut Range<u64>) -> Option<()> {
+        match (slot, round) {
+            (MARK, Some(noted)) => {
+                let [reserved, votes_from, begun] = bytes.as_chunks::<8>().0.first_chunk()?.map(u64::from_le_bytes);
+                self.past.reserved = reserved;
+                self.past.votes_from = Some(votes_from).filter(|from| *from != u64::MAX);
+                *known = begun..noted;
+            }
+            (LIVES, None) => self.past.lives = Incarnations::from_bytes(bytes)?,
+            (STANDING, None) => self.standing = Standing::parse(bytes)?,
+            (MARK | LIVES | STANDING, _) => return None,
+            (_, Some(round)) => _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?)),
+            (_, None) => _ = self.entries.insert(slot, SlotEntry::Decided(Batch::from_bytes(bytes).ok()?)),
+        }
+        Some(())
+    }
+
+    /// The values of all votes and decisions that have not been taken.
+    pub(crate) fn batches(&self) -> impl Iterator<Item = &Batch> {
+        self.entries.values().map(SlotEntry::batch)
+    }
+
+    fn is_decided(&self, slot: u64, entry: &SlotEntry) -> bool {
+        matches!(entry, SlotEntry::Decided(_)) || self.known.iter().any(|slots| slots.contains(&slot))
+    }
+
+    /// Takes the decisions of consecutive slots from this one on.
+    pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
+        let take = |slot| {
+            self.entries.get(&slot).filter(|entry| self.is_decided(slot, entry))?;
+            self.entries.remove(&slot).map(|entry| (slot, entry.batch().clone()))
+        };
+        (from..).map_while(take).collect()
+    }
+
+    pub(crate) fn end(mut self) -> (Past, Standing) {
+        for (slot, entry) in std::mem::take(&mut self.entries) {
+            match entry {
+                SlotEntry::Voted(vote) if !self.is_decided(slot, &entry) => _ = self.past.votes.insert(slot, vote),
+                decided => _ = self.past.decided.insert(slot, decided.batch().clone()),
+            }
+        }
+        (self.past, self.standing)
+    }
+}
+
+impl Past {
+    /// Reads the journals written since this snapshot, oldest first. An incomplete last batch counts as a torn write.
+    ///
+    /// # Errors
+    /// If one cannot be trusted.
+    pub fn read<'a>(owner: &Owner, snapshot: Option<Vec<u8>>, journals: impl IntoIterator<Item = &'a [u8]>) -> Result<Past, Refusal> {
+        let mut reading = Reading::default();
+        for journal in journals {
+            reading.journal(owner, Cursor::new(journal)).expect("memory can be read")?;
+        }
+        Ok(Past { snapshot, ..reading.end().0 })
+    }
+}

@@ -1,0 +1,76 @@
+//! What stops a replica, and the hash by which replicas find out that they have applied different logs.
+//!
+//! Consensus rules that out as long as no disk forgets a vote. A data directory that is restored from a copy has forgotten votes, and
+//! nothing in it shows that.
+
+use super::Replica;
+use crate::batch::{Batch, Record};
+use crate::error::{MachineStep, ReplicaError};
+use crate::machine::StateMachine;
+use std::num::NonZeroU64;
+
+/// A hash of all slots since the charter of the cluster; `None` before that.
+pub(crate) type History = Option<NonZeroU64>;
+
+#[derive(Default)]
+pub(super) struct Integrity {
+    /// Covers the applied slots.
+    pub(super) history: History,
+    /// After a failure the replica applies nothing, answers no read, and writes no snapshot.
+    failure: Option<ReplicaError>,
+}
+
+impl Integrity {
+    /// Origin and number identify a batch, so its commands need not be hashed.
+    #[inline]
+    pub(super) fn extend(&mut self, batch: &Batch) {
+        let mix = |hash: u64, word: u64| (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29);
+        if let Some(hash) = &mut self.history {
+            *hash = NonZeroU64::new(mix(mix(hash.get(), batch.origin()), batch.number())).unwrap_or(NonZeroU64::MAX);
+        }
+    }
+}
+
+impl<S: StateMachine> Replica<S> {
+    /// The hash of the slots before this one, if this replica has applied them and still knows it.
+    pub(crate) fn history_before(&self, slot: u64) -> History {
+        match self.applied.checked_sub(slot)? {
+            0 => self.integrity.history,
+            back => self.log.history_before(back),
+        }
+    }
+
+    /// Shows the commands of a stored batch to the state machine.
+    pub(crate) fn preview_batch(&mut self, batch: &Batch) {
+        for record in batch.records() {
+            if let Record::Command { bytes, .. } = record {
+                self.machine.preview(bytes);
+            }
+        }
+    }
+
+    /// Stops the replica. The first failure counts.
+    #[cold]
+    pub(crate) fn fail(&mut self, failure: ReplicaError) {
+        self.integrity.failure.get_or_insert(failure);
+    }
+
+    #[cold]
+    pub(crate) fn fail_machine(&mut self, step: MachineStep) {
+        self.fail(ReplicaError::Machine(step, self.machine.fault().cloned()));
+    }
+
+    #[inline]
+    pub(crate) fn has_failed(&self) -> bool {
+        self.integrity.failure.is_some()
+    }
+
+    pub(crate) fn failure(&self) -> Option<&ReplicaError> {
+        self.integrity.failure.as_ref()
+    }
+
+    /// Takes the failure of a replica that is about to be dropped.
+    pub(crate) fn take_failure(&mut self) -> Option<ReplicaError> {
+        self.integrity.failure.take()
+    }
+}

@@ -1,0 +1,199 @@
+//! Gives the cluster its [identity](crate::cluster), and checks that of every other replica.
+//!
+//! | what | is checked by |
+//! |---|---|
+//! | a connection at the client address | the credentials in its heartbeats. Other messages of a foreign replica are ignored |
+//! | a frame with votes | its cluster name, which contains the identity |
+//! | this replica's own data | the members: it stops if a majority of them has another identity |
+
+use super::connections::Connection;
+use super::{Protocol, Server};
+use crate::batch::Batch;
+use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
+use crate::error::ReplicaError;
+use crate::events::Event;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::StateMachine;
+use crate::network::Network;
+use crate::progress::{Heartbeat, Role};
+use heardof_algorithms::SlotVoting;
+use heardof_net::ClientId;
+use heardof_node::Node;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+/// How long frames without the identity are accepted after this replica has stopped sending such frames, in nanoseconds.
+const RENAMING_PERIOD: u64 = 1_000_000_000;
+/// How many foreign replicas are remembered.
+const MAX_FOREIGN: usize = 64;
+
+pub(super) struct Identity {
+    /// What this replica has last told the others.
+    pub(super) own: Credentials,
+    naming: Naming,
+    /// The foreign replicas that were reported, each with its cluster if that lists all members of this one.
+    foreign: BTreeMap<SocketAddr, Option<ClusterId>>,
+}
+
+/// Which cluster name the frames of the node have. A running cluster changes it in steps, so that no frame is dropped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Naming {
+    /// The server has not started.
+    Unset,
+    WithoutIdentity,
+    /// It accepts both names, and sends the old one until the replicas that answer know the charter.
+    Accepting,
+    /// It sends the new name, and accepts the old one until this time.
+    Sending {
+        until: u64,
+    },
+    WithIdentity,
+}
+
+impl Identity {
+    pub(super) fn new(own: Credentials) -> Identity {
+        Identity { own, naming: Naming::Unset, foreign: BTreeMap::new() }
+    }
+
+    /// Whether members may run an earlier release, as far as the state machine knew at the start of this turn.
+    pub(super) fn is_upgrading(&self) -> bool {
+        self.naming == Naming::WithoutIdentity
+    }
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Whether the messages of a replica with these credentials count. Only the earliest release sends messages before any heartbeat.
+    #[inline]
+    pub(super) fn admits(&self, theirs: Option<&Credentials>) -> bool {
+        let (announced, theirs) = (&self.peers.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
+        // A charter may have been adopted in this turn, and not be announced yet.
+        let is_current = announced.charter().is_some() == self.replica.charter().is_some();
+        if is_current { announced.admit(theirs).is_ok() } else { self.replica.credentials().admit(theirs).is_ok() }
+    }
+
+    /// Tells all connected replicas of new credentials, before any other message that depends on them.
+    #[inline]
+    pub(super) fn announce_credentials(&mut self, clients: &mut impl Network) {
+        let is_current = match &self.peers.identity.own {
+            Credentials::Founded(founders) => self.replica.charter().is_none() && founders.0.len() == self.replica.incarnations().0.len(),
+            _ => true,
+        };
+        if is_current {
+            return;
+        }
+        self.peers.identity.own = self.replica.credentials();
+        self.replica.charter().inspect(|charter| self.events.emit(&Event::info("cluster").with("id", charter.id)));
+        self.update_health();
+        for to in self.others() {
+            self.peers.list[to].link.inspect(|link| self.send_heartbeat(to, *link, clients));
+        }
+        let is_replica = |connection: &Connection<_>| matches!(connection, Connection::Caller { credentials: Some(_), .. });
+        let answer = self.heartbeat(None).to_frame();
+        self.connections.all.iter().filter(|(_, connection)| is_replica(connection)).for_each(|(caller, _)| clients.send(*caller, &answer));
+    }
+
+    /// Proposes a charter if this replica leads a cluster without one, and all members can read it.
+    pub(super) fn propose_charter(&mut self) {
+        let is_upgraded =
+            |who: usize| matches!(&self.peers.list[who].credentials, Some(theirs @ Credentials::Founded(_)) if self.admits(Some(theirs)));
+        if self.replica.charter().is_none()
+            && self.replica.is_member()
+            && self.replica.leader() == self.me
+            && self.others().all(is_upgraded)
+        {
+            let id = ClusterId(u128::from(self.env.system.random()) << 64 | u128::from(self.env.system.random()));
+            self.replica.propose_charter(Charter { id, founders: self.replica.founders() });
+        }
+    }
+
+    /// Checks the heartbeat of another replica against the cluster and the log of this one. Returns whether the rest of it counts.
+    /// `is_addressed`: this replica has called the sender, or the sender has named it.
+    pub(super) fn check_heartbeat(&mut self, beat: &Heartbeat, is_addressed: bool) -> bool {
+        if let Err(mismatch) = self.replica.credentials().admit(&beat.credentials) {
+            self.refuse(beat, mismatch);
+            return false;
+        }
+        // A learner may be left over from an earlier cluster, and must not decide anything about a member.
+        if beat.sender().is_none_or(|(_, progress)| progress.role == Role::Learner) {
+            return true;
+        }
+        if let Some(charter) = beat.credentials.charter().filter(|_| is_addressed && self.replica.charter().is_none()) {
+            self.replica.adopt_charter(charter.clone());
+        }
+        let differs = |(slot, theirs): &&(u64, _)| self.replica.history_before(*slot).is_some_and(|own| own != *theirs);
+        if let Some((slot, _)) = beat.histories.iter().find(differs).filter(|_| !injected(Bug::ConflictIgnored)) {
+            self.events.emit(&Event::warn("conflict").with("slot", slot));
+            self.replica.fail(ReplicaError::Conflict { slot: *slot });
+        }
+        true
+    }
+
+    #[cold]
+    fn refuse(&mut self, beat: &Heartbeat, mismatch: Mismatch) {
+        let Some((sender, progress)) = beat.sender() else { return };
+        let theirs = &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))];
+        let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
+        let is_part = theirs.len() > self.members.list.len() && self.members.list.iter().all(|member| is_listed(member.peer));
+        let claim = beat.credentials.charter().map(|charter| charter.id).filter(|_| is_part && is_listed(sender.identity));
+        let foreign = &mut self.peers.identity.foreign;
+        if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity)) && foreign.insert(sender.identity, claim).is_none() {
+            self.events.emit(&Event::warn("other_cluster").with("replica", progress.name()).with("why", mismatch));
+        }
+        // This replica has lost its data while those were out of reach, and has taken its start for the first one.
+        if let Some(cluster) = claim.filter(|_| 2 * foreign.values().filter(|other| **other == claim).count() >= theirs.len()) {
+            self.replica.fail(ReplicaError::SplitFrom(cluster));
+        }
+    }
+
+    /// Stops this replica if most members belong to another cluster.
+    pub(super) fn check_own_cluster(&mut self) {
+        let own = self.replica.credentials();
+        let mismatches = self.peers.list.iter().filter_map(|peer| own.admit(peer.credentials.as_ref()?).err());
+        let foreign: Vec<Mismatch> = mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
+        if 2 * foreign.len() > self.replica.place().1 {
+            self.replica.fail(ReplicaError::OtherCluster(foreign[0]));
+        }
+    }
+
+    /// The credentials that the replica at the other end of a connection has shown.
+    pub(super) fn credentials_at(&self, connection: ClientId) -> Option<&Credentials> {
+        match self.connections.all.get(&connection)? {
+            Connection::Caller { credentials, .. } => credentials.as_deref(),
+            _ => self.peers.list[self.peers.at(connection)?].credentials.as_ref(),
+        }
+    }
+
+    #[inline]
+    pub(super) fn update_cluster_name(&mut self, node: &mut Node<SlotVoting<Batch>>) {
+        if self.peers.identity.naming != Naming::WithIdentity {
+            self.rename_cluster(node);
+        }
+    }
+
+    fn rename_cluster(&mut self, node: &mut Node<SlotVoting<Batch>>) {
+        let Some(charter) = self.replica.charter() else { return self.peers.identity.naming = Naming::WithoutIdentity };
+        let is_unaware = |who: usize| {
+            self.is_answering(who) && self.peers.list[who].credentials.as_ref().is_some_and(|theirs| theirs.charter().is_none())
+        };
+        let before = self.peers.identity.naming;
+        let naming = match before {
+            Naming::WithoutIdentity | Naming::Accepting if self.others().any(is_unaware) => Naming::Accepting,
+            Naming::WithoutIdentity | Naming::Accepting => Naming::Sending { until: self.now + RENAMING_PERIOD },
+            Naming::Sending { until } if self.now < until => before,
+            _ => Naming::WithIdentity,
+        };
+        if naming == before {
+            return;
+        }
+        self.peers.identity.naming = naming;
+        let old = self.members.cluster();
+        let new = if injected(Bug::IdentityUnchecked) { old.clone() } else { format!("{old} {}", charter.id) };
+        match naming {
+            Naming::Accepting => node.set_cluster(&old, Some(&new)),
+            Naming::Sending { .. } => node.set_cluster(&new, Some(&old)),
+            _ => node.set_cluster(&new, None),
+        }
+        // The protocol learns from the health that all members are upgraded.
+        self.update_health();
+    }
+}

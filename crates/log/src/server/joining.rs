@@ -1,0 +1,102 @@
+//! How a replica becomes a member: it follows the log as a learner, and asks to be added when it has caught up.
+//!
+//! By then it has checked that it can listen at its addresses, is accepted by the members, and has the state on its disk. So a replica that cannot work never
+//! counts towards a majority. Its [ticket](crate::standing::Ticket) lets it continue after a crash at any point.
+
+use super::messages::kind;
+use super::{Protocol, Server};
+use crate::error::ReplicaError;
+use crate::events::Event;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::StateMachine;
+use crate::members::{CHANGE_TIMEOUT, Change};
+use crate::network::Network;
+use heardof_net::NetError;
+
+/// A joiner may be this many slots behind a busy log.
+const MAX_LAG: u64 = 1024;
+
+/// The connections of a joiner break when it is added. So it accepts none unless joining takes longer than this, in nanoseconds; from
+/// then on an operator can see its progress.
+const QUIET_PERIOD: u64 = 3_000_000_000;
+
+/// The client port of a joiner.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Port {
+    #[default]
+    Untried,
+    Free,
+    Open,
+}
+
+#[derive(Default)]
+pub(super) struct Joining {
+    port: Port,
+    /// How many slots the members had applied when the first of them answered.
+    target: Option<u64>,
+    /// What this replica had applied when it last looked.
+    applied: u64,
+    /// When it last came closer to being added.
+    progressed_at: u64,
+    has_asked: bool,
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    pub(super) fn is_joiner(&self) -> bool {
+        self.replica.is_learner() && self.disk.is_some() && !self.peers.changes.is_retired
+    }
+
+    /// Makes sure at once that the client port is free, and opens it after the quiet period.
+    pub(super) fn open_port(&mut self, clients: &mut impl Network) -> Result<(), NetError> {
+        let (port, address) = (&mut self.peers.changes.joining.port, self.peers.list[self.me.index()].endpoints.clients.address());
+        match *port {
+            Port::Untried => {
+                clients.bind(self.me, address.as_ref()).and_then(|()| clients.bind(self.me, None)).map(|()| *port = Port::Free)
+            }
+            Port::Free if self.now >= QUIET_PERIOD => clients.bind(self.me, address.as_ref()).map(|()| *port = Port::Open),
+            Port::Free | Port::Open => Ok(()),
+        }
+    }
+
+    /// Asks the leader to add this learner, if it is a joiner and has caught up.
+    pub(super) fn ask_to_join(&mut self, clients: &mut impl Network) {
+        let Some(ticket) = self.replica.ticket() else { return };
+        if let Err(error) = self.open_port(clients) {
+            return self.replica.fail(error.into());
+        }
+        if self.replica.knows_epoch() && (ticket.admitted.is_some() || self.replica.was_removed(ticket.member.life)) {
+            return self.replica.fail(ReplicaError::Removed);
+        }
+        let (applied, furthest, has_state) = (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
+        let is_loading = self.catch_up.is_fetching() || !has_state;
+        let joining = &mut self.peers.changes.joining;
+        joining.target = joining.target.or(furthest);
+        let is_near = joining.target.zip(furthest).is_some_and(|(target, furthest)| applied >= target && applied + MAX_LAG >= furthest);
+        let is_prepared = is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
+        if !is_prepared && (is_loading || applied > joining.applied) {
+            joining.progressed_at = self.now;
+        }
+        joining.applied = applied;
+        if self.now > joining.progressed_at + CHANGE_TIMEOUT.as_nanos() as u64 {
+            return self.replica.fail(ReplicaError::JoinTimedOut);
+        }
+        if !is_prepared {
+            return;
+        }
+        if !std::mem::replace(&mut joining.has_asked, true) {
+            self.events.emit(&Event::info("joins").with("slot", applied));
+        }
+        // If the leader is silent, the request makes the others elect a new one.
+        let leader = self.replica.leader().index();
+        let only = Some(leader).filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
+        let asked = self.others().filter(move |who| only.is_none_or(|leader| *who == leader));
+        self.ask(asked, clients, kind::MEMBERS, &[&[0; 8], Change::Add(ticket.member).request().as_bytes()]);
+    }
+
+    /// A member has answered the request with something else than the members.
+    pub(super) fn heard_reply(&mut self, reply: &str) {
+        if let Some(why) = reply.strip_prefix("error ").filter(|_| self.peers.changes.joining.has_asked) {
+            self.replica.fail(ReplicaError::JoinRefused(why.into()));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! Whole clusters in virtual time, for the tests of this crate and for `crates/canaries`.
+//!
+//! Each replica runs the code that ships, from [`Admission`](crate::run::Admission) to the handle. Only what the operating system provides
+//! is simulated. A run depends on nothing but its seed: `run(7, true)` repeats it.
+//!
+//! | module | is |
+//! |---|---|
+//! | `system`, `volume`, `network` | clock and background jobs; a disk that tears writes; connections and frames |
+//! | `driver` | the event loop of one replica |
+//! | `ledger`, `clients` | the replicated state, typed and bare; its clients |
+//! | `world` | the machines and the virtual time |
+//! | `operator`, `storm` | what operators do, right and wrong; the faults of a run |
+//! | `oracle`, `lockstep` | what must hold |
+
+mod clients;
+mod driver;
+mod ledger;
+mod lockstep;
+mod network;
+mod operator;
+mod oracle;
+mod random;
+mod storm;
+mod system;
+#[cfg(test)]
+mod tests;
+mod volume;
+mod world;
+
+pub use oracle::Coverage;
+pub use storm::run;
+
+/// A millisecond, in the nanoseconds of the virtual time.
+const MS: u64 = 1_000_000;
+/// The configured time-out of the replicas.
+const TIMEOUT: u64 = 50 * MS;
+/// Host k has the ports `PEER_PORT + k` and `CLIENT_PORT + k`.
+const PEER_PORT: u16 = 1000;
+const CLIENT_PORT: u16 = 2000;

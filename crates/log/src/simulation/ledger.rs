@@ -1,0 +1,162 @@
+//! What the simulated replicas replicate: counters, and the list of all commands. It serves as a typed state and as a bare state machine.
+
+use crate::{Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
+use heardof_core::value::digest_bytes;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+/// The versions of the typed program.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) enum Program {
+    /// It panics on a poisoned command.
+    #[default]
+    Defective,
+    Repaired,
+    /// Its type of commands has changed.
+    OtherCommands,
+    /// Its type of states has changed.
+    OtherState,
+    /// Its state cannot be serialized.
+    Unwritable,
+}
+
+thread_local! {
+    /// The program of the process that the world is running.
+    pub(super) static PROGRAM: Cell<Program> = Cell::default();
+}
+
+/// Adds to a counter.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Command {
+    /// No other command has it, except those with 0, which change nothing.
+    #[serde(deserialize_with = "read_id")]
+    pub(super) id: u32,
+    pub(super) key: u8,
+    pub(super) amount: u8,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_poisoned: bool,
+}
+
+/// A counter, and the commands so far: their number and their hash.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Answer {
+    pub(super) sum: u32,
+    pub(super) count: u32,
+    pub(super) hash: u64,
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct Ledger {
+    sums: BTreeMap<u8, u32>,
+    /// The ids of the executed commands.
+    pub(super) executed: Vec<u32>,
+    #[serde(serialize_with = "write_hash", deserialize_with = "read_hash")]
+    hash: u64,
+    /// The time of the log.
+    time: u64,
+}
+
+fn read_id<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
+    if PROGRAM.get() == Program::OtherCommands { Err(de::Error::custom("another type")) } else { u32::deserialize(from) }
+}
+
+fn read_hash<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
+    if PROGRAM.get() == Program::OtherState { Err(de::Error::custom("another type")) } else { u64::deserialize(from) }
+}
+
+fn write_hash<S: Serializer>(hash: &u64, to: S) -> Result<S::Ok, S::Error> {
+    // Digests are not human-readable, and stay equal.
+    if PROGRAM.get() == Program::Unwritable && to.is_human_readable() {
+        Err(ser::Error::custom("out of range"))
+    } else {
+        hash.serialize(to)
+    }
+}
+
+/// The hash of a list of commands, with one more.
+pub(super) fn extend_hash(hash: u64, id: u32) -> u64 {
+    digest_bytes([hash, id.into()].map(u64::to_le_bytes).as_flattened())
+}
+
+impl Ledger {
+    pub(super) fn answer(&self, key: u8) -> Answer {
+        Answer { sum: self.sums.get(&key).copied().unwrap_or(0), count: self.executed.len() as u32, hash: self.hash }
+    }
+
+    fn add(&mut self, Command { id, key, amount, .. }: Command) -> Answer {
+        if id != 0 {
+            *self.sums.entry(key).or_default() += u32::from(amount);
+            self.executed.push(id);
+            self.hash = extend_hash(self.hash, id);
+        }
+        self.answer(key)
+    }
+}
+
+impl State for Ledger {
+    type Command = Command;
+    type Answer = Answer;
+    fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
+        self.time = entry.time.as_millis() as u64;
+        let answer = self.add(command);
+        if command.is_poisoned && PROGRAM.get() != Program::Repaired {
+            // This does not call the panic hook, which would print.
+            std::panic::resume_unwind(Box::new("a defect"));
+        }
+        answer
+    }
+}
+
+/// The lengths of a request and of a reply in the bare protocol.
+pub(super) const REQUEST: usize = 7;
+pub(super) const REPLY: usize = 16;
+
+/// `mark 1 │ is_read 1 │ key 1 │ amount 1 │ id 4`; the mark is not part of the request.
+pub(super) fn request(is_read: bool, command: Command) -> Vec<u8> {
+    [&[b'*', is_read.into(), command.key, command.amount][..], &command.id.to_le_bytes()].concat()
+}
+
+pub(super) fn parse_reply(reply: &[u8; REPLY]) -> Answer {
+    let number = u128::from_le_bytes(*reply);
+    Answer { sum: number as u32, count: (number >> 32) as u32, hash: (number >> 64) as u64 }
+}
+
+impl StateMachine for Ledger {
+    fn apply(&mut self, request: &[u8], reply: &mut Vec<u8>) {
+        let id = u32::from_le_bytes(*request.last_chunk().expect("a request has an id"));
+        let Answer { sum, count, hash } = self.add(Command { id, key: request[1], amount: request[2], is_poisoned: false });
+        reply.extend((u128::from(sum) | u128::from(count) << 32 | u128::from(hash) << 64).to_le_bytes());
+    }
+    fn is_read(&self, request: &[u8]) -> bool {
+        request[0] == 1
+    }
+    fn time(&mut self, now: u64) {
+        assert!(now >= self.time, "the clock of the log does not go back");
+        self.time = now;
+    }
+    fn digest(&self) -> Option<FrozenDigest> {
+        let digest = self.hash ^ self.time;
+        Some(Box::new(move || digest))
+    }
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        rmp_serde::encode::write(out, self).expect("memory can be written");
+    }
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        rmp_serde::from_slice(snapshot).map(|ledger| *self = ledger).is_ok()
+    }
+}
+
+pub(super) struct Bare;
+
+impl Protocol for Bare {
+    type Connection = ();
+    fn hear(&mut self, (): &mut (), bytes: &[u8], replica: &mut dyn ReplicaHandle) -> Option<usize> {
+        // The first byte of a connection must not be that of a replica, so each request has a mark before it.
+        let requests = bytes.chunks_exact(1 + REQUEST).take(replica.room());
+        Some(requests.map(|request| replica.submit(&request[1..])).count() * (1 + REQUEST))
+    }
+    fn answer(&mut self, (): &mut (), answer: &[u8], out: &mut Vec<u8>) {
+        out.extend_from_slice(answer);
+    }
+}

@@ -1,0 +1,235 @@
+//! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered. Connections deliver their bytes in order, or
+//! break.
+
+use super::MS;
+use super::random::Random;
+use heardof_core::Pid;
+use std::collections::BTreeMap;
+
+/// A connection breaks when its bytes are held up for longer than this.
+const MAX_STALL: u64 = 500 * MS;
+
+/// The links that are cut for a while.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cut {
+    /// Two parts: the hosts whose bits are set, and the others.
+    Split(u64),
+    /// The same, with one host that reaches both.
+    Bridge(u64, usize),
+    Isolate(usize),
+    /// The first does not hear the second.
+    OneWay(usize, usize),
+    /// One host can send but not receive.
+    Deaf(usize),
+    /// The links of one host come and go.
+    Flap(usize),
+    /// What is sent to one host arrives at the end, all at once.
+    Clog(usize),
+}
+
+/// How the network behaves. Shares are in hundredths.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Weather {
+    pub(super) min_delay: u64,
+    pub(super) jitter: u64,
+    pub(super) loss: u64,
+    /// Frames that arrive twice, that arrive again long after, and that have a wrong bit.
+    pub(super) twice: u64,
+    pub(super) stale: u64,
+    pub(super) flipped: u64,
+    /// And when it ends.
+    pub(super) cut: Option<(u64, Cut)>,
+}
+
+impl Weather {
+    pub(super) fn calm() -> Weather {
+        Weather { min_delay: MS / 20, jitter: MS / 5, ..Weather::default() }
+    }
+
+    /// When the cut ends that keeps `from` from reaching `to` now.
+    fn blocked_until(&self, now: u64, from: usize, to: usize) -> Option<u64> {
+        let (until, cut) = self.cut.filter(|(until, _)| now < *until)?;
+        let side = |mask: u64, host: usize| mask >> host & 1;
+        let hears = match cut {
+            Cut::Split(mask) => side(mask, from) == side(mask, to),
+            Cut::Bridge(mask, both) => from == both || to == both || side(mask, from) == side(mask, to),
+            Cut::Isolate(one) => from != one && to != one,
+            Cut::OneWay(deaf, other) => (from, to) != (other, deaf),
+            Cut::Deaf(one) | Cut::Clog(one) => to != one,
+            Cut::Flap(one) if (from == one || to == one) && now / (5 * MS) % 2 == 1 => return Some(now.next_multiple_of(10 * MS)),
+            Cut::Flap(_) => true,
+        };
+        (!hears).then_some(until)
+    }
+}
+
+/// One end of a connection. The other end has the index `end ^ 1`.
+pub(super) type End = usize;
+
+#[derive(Default)]
+pub(super) struct Socket {
+    /// `None` for a client or an operator, whom no cut affects.
+    host: Option<usize>,
+    /// Bytes that have arrived and are not consumed.
+    pub(super) received: Vec<u8>,
+    /// The other end has closed, or cannot be reached.
+    pub(super) is_broken: bool,
+    is_closed: bool,
+    /// When the last bytes that are on their way here arrive.
+    arrives_at: u64,
+}
+
+/// What has arrived at a server.
+pub(super) enum Input {
+    Frame(Pid, Vec<u8>),
+    Accepted(End),
+    Readable(End),
+}
+
+enum Packet {
+    /// For the server that listened when it was sent.
+    Frame {
+        to: usize,
+        server: u64,
+        from: Pid,
+        bytes: Vec<u8>,
+    },
+    Connect(End),
+    Bytes(End, Vec<u8>),
+    Reset(End),
+}
+
+/// The ports of a host.
+#[derive(Default)]
+pub(super) struct Ports {
+    /// The number of the server that listens.
+    pub(super) server: Option<u64>,
+    pub(super) inbox: Vec<Input>,
+}
+
+#[derive(Default)]
+pub(super) struct Network {
+    pub(super) now: u64,
+    pub(super) weather: Weather,
+    pub(super) random: Random,
+    pub(super) sockets: Vec<Socket>,
+    pub(super) ports: BTreeMap<usize, Ports>,
+    /// By time of arrival, and then in the order of sending.
+    packets: BTreeMap<(u64, u64), Packet>,
+    count: u64,
+}
+
+impl Network {
+    fn schedule(&mut self, at: u64, packet: Packet) {
+        self.count += 1;
+        self.packets.insert((at, self.count), packet);
+    }
+
+    fn delay(&mut self) -> u64 {
+        self.weather.min_delay + self.random.below(self.weather.jitter)
+    }
+
+    fn chance(&mut self, hundredths: u64) -> bool {
+        hundredths > 0 && self.random.below(100) < hundredths
+    }
+
+    pub(super) fn listen(&mut self, host: usize) {
+        self.count += 1;
+        self.ports.insert(host, Ports { server: Some(self.count), inbox: vec![] });
+    }
+
+    /// The server of a host has ended. Connections that it has not looked at yet end with it.
+    pub(super) fn stop_listening(&mut self, host: usize) {
+        for input in self.ports.remove(&host).unwrap_or_default().inbox {
+            if let Input::Accepted(end) = input {
+                self.close(end);
+            }
+        }
+    }
+
+    pub(super) fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
+        let Some(server) = self.ports.get(&to).and_then(|ports| ports.server) else { return };
+        let leaves = match (self.weather.blocked_until(self.now, host, to), self.weather.cut) {
+            (None, _) => self.now,
+            (Some(until), Some((_, Cut::Clog(_)))) => until,
+            _ => return,
+        };
+        let Weather { loss, twice, stale, flipped, .. } = self.weather;
+        let copies = [(!self.chance(loss)).then_some(0), self.chance(twice).then_some(0), self.chance(stale).then_some(2000 * MS)];
+        for lateness in copies.into_iter().flatten() {
+            let mut bytes = frame.to_vec();
+            if self.chance(flipped) {
+                let bit = self.random.below(8 * bytes.len() as u64) as usize;
+                bytes[bit / 8] ^= 1 << (bit % 8);
+            }
+            let at = leaves + self.delay() + self.random.below(lateness);
+            self.schedule(at, Packet::Frame { to, server, from, bytes });
+        }
+    }
+
+    /// Opens a connection to the client address of a host, and returns the caller's end.
+    pub(super) fn connect(&mut self, from: Option<usize>, to: usize) -> End {
+        let end = self.sockets.len();
+        self.sockets.extend([from, Some(to)].map(|host| Socket { host, ..Socket::default() }));
+        self.transmit(end ^ 1, Packet::Connect(end ^ 1));
+        end
+    }
+
+    pub(super) fn send(&mut self, from: End, bytes: Vec<u8>) {
+        self.transmit(from ^ 1, Packet::Bytes(from ^ 1, bytes));
+    }
+
+    pub(super) fn close(&mut self, end: End) {
+        if !std::mem::replace(&mut self.sockets[end].is_closed, true) {
+            self.sockets[end].received = vec![];
+            self.transmit(end ^ 1, Packet::Reset(end ^ 1));
+        }
+    }
+
+    /// Sends a packet after all earlier ones to the same end.
+    fn transmit(&mut self, to: End, packet: Packet) {
+        let mut at = self.now + MS / 50;
+        if let (Some(sender), Some(receiver)) = (self.sockets[to ^ 1].host, self.sockets[to].host) {
+            let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
+            // A lost packet is sent again.
+            at = leaves + self.delay() + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
+            if leaves > self.now + MAX_STALL {
+                self.schedule(self.now + MAX_STALL, Packet::Reset(to ^ 1));
+            }
+        }
+        let socket = &mut self.sockets[to];
+        socket.arrives_at = socket.arrives_at.max(at);
+        let at = socket.arrives_at;
+        self.schedule(at, packet);
+    }
+
+    pub(super) fn next_arrival(&self) -> u64 {
+        self.packets.first_key_value().map_or(u64::MAX, |((at, _), _)| *at)
+    }
+
+    /// Delivers the next packet. Returns the host whose server or clients have something to read.
+    pub(super) fn deliver(&mut self) -> Option<usize> {
+        let (end, input) = match self.packets.pop_first()?.1 {
+            Packet::Frame { to, server, from, bytes } => {
+                self.ports.get_mut(&to).filter(|ports| ports.server == Some(server))?.inbox.push(Input::Frame(from, bytes));
+                return Some(to);
+            }
+            Packet::Bytes(end, _) | Packet::Reset(end) if self.sockets[end].is_closed || self.sockets[end].is_broken => return None,
+            Packet::Connect(end) => (end, Input::Accepted(end)),
+            Packet::Bytes(end, bytes) => {
+                self.sockets[end].received.extend(bytes);
+                (end, Input::Readable(end))
+            }
+            Packet::Reset(end) => {
+                self.sockets[end].is_broken = true;
+                (end, Input::Readable(end))
+            }
+        };
+        let Some(host) = self.sockets[end].host else { return self.sockets[end ^ 1].host };
+        match self.ports.get_mut(&host) {
+            Some(ports) => ports.inbox.push(input),
+            None => self.close(end),
+        }
+        Some(host)
+    }
+}

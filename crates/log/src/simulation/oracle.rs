@@ -1,0 +1,188 @@
+//! What must hold in every run. Slots are checked when a replica applies them, answers when a client gets them, and the rest at the end.
+
+use super::PEER_PORT;
+use super::ledger::{Answer, Command, extend_hash};
+use super::lockstep::Recordings;
+use crate::{Batch, Member, Members, Replica, StateMachine};
+use heardof_linear::{Object, Operation, broken};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// How often each kind of event has happened in some runs.
+pub type Coverage = BTreeMap<&'static str, u64>;
+
+/// The state of a replica after its last turn.
+#[derive(Clone, Debug, Default)]
+pub(super) struct View {
+    pub(super) incarnation: u64,
+    pub(super) applied: u64,
+    pub(super) epoch: u64,
+    pub(super) votes: bool,
+    pub(super) leader: usize,
+    #[cfg(test)]
+    pub(super) log_time: Option<u64>,
+    pub(super) live_instances: usize,
+    pub(super) has_identity: bool,
+}
+
+impl View {
+    pub(super) fn of<S: StateMachine>(replica: &Replica<S>, live_instances: usize) -> View {
+        View {
+            incarnation: replica.incarnation(),
+            applied: replica.applied(),
+            epoch: replica.epoch(),
+            votes: replica.is_member() && !replica.has_left_epoch(),
+            leader: replica.members().list.get(replica.leader().index()).map_or(usize::MAX, host_of),
+            #[cfg(test)]
+            log_time: replica.log_time(),
+            live_instances,
+            has_identity: replica.charter().is_some(),
+        }
+    }
+}
+
+pub(super) fn host_of(member: &Member) -> usize {
+    (member.peer.port() - PEER_PORT).into()
+}
+
+#[derive(Clone)]
+pub(super) struct Counter;
+
+impl Object for Counter {
+    type Input = u8;
+    type Output = u32;
+    type State = u32;
+    fn step(sum: &u32, amount: &u8) -> (u32, u32) {
+        (sum + u32::from(*amount), sum + u32::from(*amount))
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Oracle {
+    /// An operator has done what no log survives, so histories may differ.
+    pub(super) is_suspended: bool,
+    pub(super) recordings: Option<Recordings>,
+    /// What each slot has decided.
+    slots: BTreeMap<u64, Vec<u8>>,
+    /// The newest members that any replica has applied, and the slot before which each earlier epoch has ended.
+    pub(super) members: Members,
+    epoch_ends: BTreeMap<u64, u64>,
+    /// The hosts that were removed, and have not been given a new data directory since.
+    pub(super) removed: BTreeSet<usize>,
+    /// For each joiner, the slots that it has to apply before it is added; `None` once it has.
+    pub(super) joiners: BTreeMap<usize, Option<u64>>,
+    /// The operations of the clients. The command of operation k has the id `first_id + k`.
+    history: Vec<Operation<Counter>>,
+    pub(super) first_id: u32,
+    /// The operations that were reported as not executed.
+    refused: BTreeSet<usize>,
+    /// The hash of the first so many commands, from answers; and the position of each acknowledged command.
+    hashes: BTreeMap<u32, u64>,
+    acknowledged: BTreeMap<u32, u32>,
+    /// When the last answer was given, and the longest time between two.
+    answered_at: u64,
+    pub(super) silence: u64,
+    pub(super) coverage: Coverage,
+}
+
+impl Oracle {
+    pub(super) fn count(&mut self, event: &'static str) {
+        *self.coverage.entry(event).or_default() += 1;
+    }
+
+    /// Checks what a replica has applied since the view `before`.
+    pub(super) fn observe<S: StateMachine>(&mut self, host: usize, replica: &Replica<S>, before: &View) {
+        for (joiner, needed) in &mut self.joiners {
+            if *joiner == host {
+                needed.take_if(|needed| replica.applied() >= *needed);
+            } else if !replica.is_learner() {
+                // The joiner may hear only of the member that is furthest behind.
+                *needed = needed.map(|needed| needed.min(replica.applied()));
+            }
+        }
+        let from = if before.incarnation == replica.incarnation() { before.applied } else { 0 };
+        if self.is_suspended || from == replica.applied() {
+            return;
+        }
+        let first = (from..=replica.applied()).find(|slot| replica.log_from(*slot).is_some()).expect("it has the log from its end on");
+        if first > from && from > 0 {
+            self.count("slots skipped");
+        }
+        for (slot, batch) in (first..).zip(replica.log_from(first).into_iter().flatten()) {
+            assert!(self.slots.entry(slot).or_insert_with(|| batch.to_vec()) == batch, "host {host} applies another value in slot {slot}");
+            let change = Batch::from_bytes(batch).expect("it was applied").changes();
+            change.filter(|next| next.epoch == self.members.epoch + 1).into_iter().for_each(|next| self.change_members(slot, next));
+        }
+    }
+
+    fn change_members(&mut self, slot: u64, next: Members) {
+        for host in next.list.iter().filter(|member| !self.members.list.contains(member)).map(host_of) {
+            assert!(!self.removed.contains(&host), "host {host} was removed, and is added again");
+            assert!(self.joiners.get(&host) == Some(&None), "host {host} is added before it has caught up");
+        }
+        self.removed.extend(self.members.list.iter().filter(|member| !next.list.contains(member)).map(host_of));
+        self.count(if next.list.len() > self.members.list.len() { "joins" } else { "removals" });
+        self.epoch_ends.insert(self.members.epoch, slot + 1);
+        self.members = next;
+    }
+
+    pub(super) fn operations(&self) -> usize {
+        self.history.len()
+    }
+
+    /// Begins an operation. Returns its index and its command.
+    pub(super) fn call(&mut self, now: u64, key: u8, amount: u8, is_read: bool) -> (usize, Command) {
+        let index = self.history.len();
+        let (id, amount) = if is_read { (0, 0) } else { (self.first_id + index as u32, amount) };
+        self.history.push(Operation { key: key.into(), input: amount, called: now, returned: None });
+        (index, Command { id, key, amount, is_poisoned: false })
+    }
+
+    pub(super) fn answer(&mut self, now: u64, operation: usize, is_read: bool, answer: Answer) {
+        self.history[operation].returned = Some((now, answer.sum));
+        self.silence = self.silence.max(now - std::mem::replace(&mut self.answered_at, now));
+        self.count(if is_read { "reads" } else { "writes" });
+        let hash = *self.hashes.entry(answer.count).or_insert(answer.hash);
+        assert!(hash == answer.hash || self.is_suspended, "two answers differ in the first {} commands", answer.count);
+        if !is_read {
+            self.acknowledged.insert(self.first_id + operation as u32, answer.count);
+        }
+    }
+
+    /// The replica has said that the command was not executed, and will not be.
+    pub(super) fn refuse(&mut self, operation: usize) {
+        self.refused.insert(operation);
+    }
+
+    /// Checks the list of commands that a replica has in the end.
+    pub(super) fn check_commands(&self, host: usize, executed: &[u32]) {
+        for (id, position) in &self.acknowledged {
+            assert_eq!(executed.get(*position as usize - 1), Some(id), "host {host} has lost an acknowledged write");
+        }
+        let (mut seen, mut hash) = (BTreeSet::new(), 0);
+        for (id, count) in executed.iter().zip(1..) {
+            let operation = id.checked_sub(self.first_id).map(|index| index as usize).filter(|index| *index < self.history.len());
+            let operation = operation.unwrap_or_else(|| panic!("host {host} has executed a command of another cluster"));
+            assert!(seen.insert(id), "host {host} has executed a command twice");
+            assert!(!self.refused.contains(&operation), "host {host} has executed a command that was reported as not executed");
+            hash = extend_hash(hash, *id);
+            assert!(self.hashes.get(&count).is_none_or(|answered| *answered == hash), "host {host} contradicts an answer");
+        }
+    }
+
+    /// Checks that the answers are linearizable, and that every recorded slot is an execution of the model whose decision is in the log.
+    pub(super) fn check_history(&mut self, executed: &[u32]) {
+        // An operation without an answer has had no effect unless its command is in the final state.
+        let executed: BTreeSet<usize> = executed.iter().map(|id| (id - self.first_id) as usize).collect();
+        let counts = |(index, operation): &(usize, Operation<Counter>)| operation.returned.is_some() || executed.contains(index);
+        let history: Vec<_> = self.history.iter().cloned().enumerate().filter(counts).map(|(_, operation)| operation).collect();
+        assert_eq!(broken(&history), None, "a key whose history is not linearizable");
+        let is_in_log = |epoch: u64, slot: u64, batch: &Batch| match self.slots.get(&slot) {
+            Some(found) if self.epoch_ends.get(&epoch).is_none_or(|end| slot < *end) && found != batch.bytes() => {
+                Err(format!("it decides {batch:?}, but the log has another value"))
+            }
+            _ => Ok(()),
+        };
+        let rounds = self.recordings.iter().map(|all| all.replay(is_in_log).unwrap_or_else(|what| panic!("{what}"))).sum::<usize>();
+        *self.coverage.entry("rounds replayed").or_default() += rounds as u64;
+    }
+}

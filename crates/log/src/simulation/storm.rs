@@ -1,0 +1,204 @@
+//! One run: a cluster and its faults, drawn from a seed.
+//!
+//! A run contains everything that the log has to survive. It never loses the data of so many replicas that no majority remembers.
+
+use super::lockstep::Recordings;
+use super::network::{Cut, Weather};
+use super::oracle::Coverage;
+use super::random::Random;
+use super::world::{Crash, Shape, World};
+use super::{MS, TIMEOUT};
+use crate::environment::lock;
+
+const MAX_MEMBERS: usize = 6;
+const FAULTS_PER_RUN: usize = 5;
+
+#[derive(Clone, Copy, Debug)]
+enum Fault {
+    Weather,
+    Pause,
+    Crash,
+    CrashAll,
+    CrashInWrite,
+    Restart,
+    FullDisk,
+    LoseData,
+    Join,
+    Remove,
+    ForeignDirectory,
+    Damage,
+    WrongProgram,
+    Panic,
+}
+
+const IN_MEMORY: &[Fault] = &[Fault::Weather, Fault::Weather, Fault::Pause, Fault::LoseData, Fault::LoseData, Fault::Panic];
+const ON_DISK: &[Fault] = {
+    use Fault::*;
+    &[
+        Weather,
+        Weather,
+        Weather,
+        Pause,
+        Crash,
+        Crash,
+        CrashAll,
+        CrashAll,
+        CrashInWrite,
+        CrashInWrite,
+        Restart,
+        FullDisk,
+        LoseData,
+        LoseData,
+        Join,
+        Join,
+        Join,
+        Remove,
+        Remove,
+        ForeignDirectory,
+        Damage,
+        WrongProgram,
+        Panic,
+    ]
+};
+
+impl World {
+    /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the time.
+    fn change_weather(&mut self) {
+        let (now, hosts, random) = (self.now(), self.hosts.len() as u64, &mut self.random);
+        let mut draw = |most: u64| if random.one_in(3) { random.below(most) } else { 0 };
+        let (loss, twice, stale, flipped, jitter) = (draw(40), draw(30), draw(10), draw(10), MS / 5 + draw(60 * MS));
+        let min_delay = MS / 20 + draw(2) * draw(100 * MS);
+        self.task_delay = MS + draw(10 * TIMEOUT);
+        for host in &mut self.hosts {
+            host.skew = draw(3_600_000);
+            host.machine.turn_time.set(draw(2 * MS));
+            host.machine.sync_time.set(MS + draw(2) * draw(6 * TIMEOUT));
+        }
+        let (one, other, mask) = (random.below(hosts) as usize, random.below(hosts) as usize, random.next());
+        let cuts = [
+            Cut::Split(mask),
+            Cut::Bridge(mask, one),
+            Cut::Isolate(one),
+            Cut::OneWay(one, other),
+            Cut::Deaf(one),
+            Cut::Flap(one),
+            Cut::Clog(one),
+        ];
+        let cut = cuts.get(random.below(12) as usize).map(|cut| (now + random.below(20 * TIMEOUT), *cut));
+        let weather = Weather { min_delay, jitter, loss, twice, stale, flipped, cut };
+        self.trace(format_args!("{weather:?}"));
+        self.network.borrow_mut().weather = weather;
+    }
+
+    fn crash_and_restart(&mut self, hosts: &[usize]) {
+        for _ in 0..self.random.pick(&[1, 1, 1, 3]) {
+            let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
+            hosts.iter().for_each(|host| self.crash(*host, crash));
+            let (down, up) = (self.random.pick(&[0, TIMEOUT, 10 * TIMEOUT]), self.random.below(2 * TIMEOUT));
+            self.run_for(down);
+            for host in hosts {
+                self.start(*host);
+                let pause = self.random.pick(&[0, MS, 10 * MS]);
+                self.run_for(pause);
+            }
+            self.run_for(up);
+        }
+        if self.random.one_in(3) {
+            self.await_answers();
+        }
+    }
+
+    /// `pending_removals` were requested without success, and may still be decided.
+    fn strike(&mut self, fault: Fault, pending_removals: &mut usize) {
+        let members = self.members();
+        let host = self.random.pick(&members);
+        self.trace(format_args!("{fault:?} at host {host}"));
+        let has_lost_data = members.iter().any(|host| !self.hosts[*host].view().votes);
+        match fault {
+            Fault::Weather => self.change_weather(),
+            Fault::Pause => self.hosts[host].machine.blocked_until.set(self.now() + self.random.below(10 * TIMEOUT)),
+            Fault::Crash => self.crash_and_restart(&[host]),
+            Fault::CrashAll => self.crash_and_restart(&members),
+            Fault::CrashInWrite => {
+                self.crash(host, Crash::Process);
+                lock(&self.hosts[host].volume).changes_left = Some(self.random.pick(&[16, 64, 256])).map(|most| self.random.below(most));
+                self.start(host);
+            }
+            Fault::Restart => self.terminate(host),
+            Fault::FullDisk => lock(&self.hosts[host].volume).is_full = true,
+            Fault::LoseData if members.len() >= 3 + *pending_removals => {
+                if !self.is_whole() || self.shape.replicas == 1 {
+                    self.make_whole();
+                }
+                self.lose_data(host);
+            }
+            Fault::Join if self.hosts.len() < MAX_MEMBERS + 2 && members.len() < MAX_MEMBERS => self.join(),
+            // Of two members, both have to remember their votes.
+            Fault::Remove if members.len() > *pending_removals + if has_lost_data { 3 } else { 1 } => {
+                self.remove(host);
+                *pending_removals += usize::from(self.members().contains(&host));
+            }
+            Fault::ForeignDirectory => {
+                self.make_whole();
+                self.use_foreign_directory(host);
+            }
+            Fault::Damage => self.damage(host),
+            Fault::WrongProgram if self.shape.is_typed => self.use_wrong_program(host),
+            Fault::Panic if self.shape.is_typed && (self.shape.has_disks || members.len() >= 3) => {
+                self.make_whole();
+                self.repair_panic(host);
+            }
+            Fault::LoseData | Fault::Join | Fault::Remove | Fault::WrongProgram | Fault::Panic => {}
+        }
+    }
+
+    fn storm(&mut self) {
+        // The replicas start in any order, and some crash before all are up.
+        let mut order = self.members();
+        order.sort_by_cached_key(|_| self.random.next());
+        for host in order {
+            self.hosts[host].machine.drift.set(if self.random.one_in(3) { self.random.below(20) } else { 0 });
+            self.start(host);
+            let pause = self.random.pick(&[0, 0, MS, 2 * TIMEOUT]);
+            self.run_for(pause);
+        }
+        if !self.shape.has_disks || self.random.below(4) > 0 {
+            self.make_whole();
+        } else {
+            let pause = self.random.below(700 * MS);
+            self.run_for(pause);
+        }
+        let mut pending_removals = 0;
+        for _ in 0..FAULTS_PER_RUN {
+            self.load = self.random.pick(&[None, Some(5 * MS), Some(50 * MS), Some(50 * MS), Some(200 * MS)]);
+            let (fault, pause) = (self.random.pick(if self.shape.has_disks { ON_DISK } else { IN_MEMORY }), self.random.below(6 * TIMEOUT));
+            self.run_for(pause);
+            self.strike(fault, &mut pending_removals);
+            self.run_for(pause);
+            self.supervise();
+        }
+        self.check();
+    }
+}
+
+/// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints what happens.
+pub fn run(seed: u64, is_traced: bool) -> Coverage {
+    let mut random = Random(seed);
+    let rolls_back = random.one_in(40);
+    let shape = Shape {
+        replicas: if rolls_back { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
+        has_disks: rolls_back || !random.one_in(5),
+        is_typed: random.one_in(2),
+        size_divisor: if rolls_back { 1 << 8 } else { random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14]) },
+    };
+    let mut world = World::new(random.next(), shape);
+    world.is_traced = is_traced;
+    world.trace(format_args!("{shape:?}"));
+    world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);
+    if rolls_back {
+        world.roll_back()
+    } else {
+        world.storm()
+    }
+    world.oracle.borrow().coverage.clone()
+}

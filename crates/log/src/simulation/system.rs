@@ -1,0 +1,82 @@
+//! The wall clock, random numbers and background jobs of one simulated process. The world decides when a task runs.
+
+use super::MS;
+use super::random::Random;
+use crate::environment::{System, Task, Worker, lock};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// The wall-clock time at which a run starts, in milliseconds.
+pub(super) const START: u64 = 1_767_225_600_000;
+
+type Tasks = Arc<Mutex<VecDeque<Task>>>;
+
+pub(super) struct Process {
+    /// In milliseconds since 1970.
+    wall_clock: AtomicU64,
+    random: Mutex<Random>,
+    workers: Mutex<Vec<Tasks>>,
+}
+
+impl Process {
+    pub(super) fn new(seed: u64) -> Process {
+        Process { wall_clock: START.into(), random: Random(seed).into(), workers: Mutex::default() }
+    }
+
+    pub(super) fn set_time(&self, now: u64, skew_ms: u64) {
+        self.wall_clock.store(START + now / MS + skew_ms, Ordering::Relaxed);
+    }
+
+    pub(super) fn has_tasks(&self) -> bool {
+        let mut workers = lock(&self.workers);
+        workers.retain(|tasks| Arc::strong_count(tasks) > 1 || !lock(tasks).is_empty());
+        workers.iter().any(|tasks| !lock(tasks).is_empty())
+    }
+
+    /// Runs the next task of some worker.
+    pub(super) fn run_task(&self, random: &mut Random) {
+        let busy: Vec<Tasks> = lock(&self.workers).iter().filter(|tasks| !lock(tasks).is_empty()).cloned().collect();
+        let task = busy.get(random.below(busy.len() as u64) as usize).and_then(|tasks| lock(tasks).pop_front());
+        task.into_iter().for_each(|task| task());
+    }
+
+    /// Drops all tasks. They hold references to this process.
+    pub(super) fn kill(&self) {
+        while let Some(tasks) = { lock(&self.workers).pop() } {
+            let dropped = std::mem::take(&mut *lock(&tasks));
+            drop(dropped);
+        }
+    }
+}
+
+impl System for Process {
+    fn unix_time(&self) -> u64 {
+        self.wall_clock.load(Ordering::Relaxed)
+    }
+
+    fn random(&self) -> u64 {
+        lock(&self.random).next()
+    }
+
+    fn worker(&self) -> Box<dyn Worker> {
+        let tasks = Tasks::default();
+        lock(&self.workers).push(tasks.clone());
+        Box::new(tasks)
+    }
+
+    fn pause(&self, _: Duration) {}
+}
+
+impl Worker for Tasks {
+    fn submit(&self, task: Task) {
+        lock(self).push_back(task);
+    }
+
+    fn drain(&self) {
+        while let Some(task) = { lock(self).pop_front() } {
+            task();
+        }
+    }
+}

@@ -1,0 +1,255 @@
+//! A sample of the random runs, and scenarios with an expected outcome.
+
+use super::ledger::{Command, request};
+use super::network::{Cut, End, Weather};
+use super::system::START;
+use super::world::{Crash, Shape, World};
+use super::{Coverage, MS, TIMEOUT, run};
+use crate::error::ReplicaError;
+
+/// Seeds that have found a fault.
+const REGRESSIONS: [u64; 2] = [394, 1562];
+
+#[test]
+fn random_runs_lose_no_acknowledged_write() {
+    let mut coverage = Coverage::new();
+    for seed in (0..120).chain(REGRESSIONS) {
+        let again = format!("to repeat: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
+        let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
+        covered.into_iter().for_each(|(event, count)| *coverage.entry(event).or_default() += count);
+    }
+    for event in [
+        "writes",
+        "reads",
+        "rounds replayed",
+        "joins",
+        "removals",
+        "crashes of joiners",
+        "crashes within a disk operation",
+        "restarts of removed replicas",
+        "lost data directories",
+        "foreign data directories",
+        "data directories rolled back",
+        "missing files",
+        "truncated files",
+        "zeroed ends of files",
+        "starts refused for undecodable data",
+        "repaired panics",
+        "slots skipped",
+    ] {
+        assert!(coverage.get(event) > Some(&0), "no {event}: {coverage:?}");
+    }
+}
+
+#[test]
+fn a_run_depends_on_its_seed_alone() {
+    (0..6).for_each(|seed| assert_eq!(run(seed, false), run(seed, false), "seed {seed}"));
+}
+
+/// A cluster in which all members vote.
+fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
+    let mut world = World::new(seed, Shape { replicas, has_disks, is_typed: false, size_divisor: 1 << 6 });
+    world.make_whole();
+    world
+}
+
+impl World {
+    fn leader_at(&self, host: usize) -> usize {
+        self.hosts[host].view().leader
+    }
+
+    fn cut(&self, duration: u64, cut: Cut) {
+        self.network.borrow_mut().weather.cut = Some((self.now() + duration, cut));
+    }
+
+    /// A further client of a bare replica.
+    fn connect(&self, host: usize) -> End {
+        self.network.borrow_mut().connect(None, host)
+    }
+
+    /// Sends commands that change nothing.
+    fn send(&self, end: End, count: usize) {
+        self.network.borrow_mut().send(end, request(false, Command { id: 0, key: 0, amount: 0, is_poisoned: false }).repeat(count));
+    }
+
+    /// How long one such command takes.
+    fn write(&mut self, end: End) -> u64 {
+        let begun = self.now();
+        self.send(end, 1);
+        assert!(self.run_until(60_000 * MS, |world| !world.network.borrow().sockets[end].received.is_empty()), "{}", self.describe());
+        self.network.borrow_mut().sockets[end].received.clear();
+        self.now() - begun
+    }
+}
+
+#[test]
+fn another_replica_leads_within_three_time_outs() {
+    // A deaf leader is still heard, and may propose when another one has been elected.
+    let faults: [fn(&mut World); 2] = [|world| world.crash(0, Crash::Power), |world| world.cut(20 * TIMEOUT, Cut::Deaf(0))];
+    for fault in faults {
+        let silence = |seed| {
+            let mut world = cluster(seed, 3, false);
+            world.load = Some(5 * MS);
+            world.run_for(5 * TIMEOUT);
+            fault(&mut world);
+            world.oracle.borrow_mut().silence = 0;
+            world.run_for(10 * TIMEOUT);
+            assert_ne!(world.leader_at(1), 0, "seed {seed}");
+            let silence = world.oracle.borrow().silence;
+            world.check();
+            silence
+        };
+        let mut silences: Vec<u64> = (0..11).map(silence).collect();
+        silences.sort_unstable();
+        assert!(silences[5] < 3 * TIMEOUT, "{silences:?}");
+    }
+}
+
+#[test]
+fn a_restarted_replica_votes_again_in_an_idle_cluster() {
+    // How many replicas, which are down, which lose their votes, a broken link, and whether host 0 still leads then.
+    for (n, down, restarted, cut, stays) in [
+        (3, &[][..], &[0][..], None, false),
+        (5, &[], &[0, 1], None, false),
+        (5, &[1], &[0], None, false),
+        (5, &[0], &[3], None, false),
+        (3, &[], &[1], None, true),
+        (5, &[], &[1], Some(Cut::OneWay(1, 0)), true),
+    ] {
+        for seed in 0..4 {
+            let case = format!("seed {seed}: of {n}, {down:?} down and {restarted:?} restarted");
+            let mut world = cluster(seed, n, false);
+            down.iter().for_each(|host| world.crash(*host, Crash::Power));
+            cut.inspect(|cut| world.cut(u64::MAX / 2, *cut));
+            restarted.iter().for_each(|host| world.lose_data(*host));
+            assert!(world.run_until(80 * TIMEOUT, |world| restarted.iter().all(|host| world.hosts[*host].view().votes)), "{case}");
+            assert_eq!(world.leader_at(2) == 0, stays, "{case}");
+            world.run_for(20 * TIMEOUT);
+            let applied = world.hosts[2].view().applied;
+            world.run_for(40 * TIMEOUT);
+            assert_eq!(world.hosts[2].view().applied, applied, "{case}: the log is idle again");
+        }
+    }
+}
+
+/// It forwards its commands through another replica, and catches up from that one.
+#[test]
+fn a_replica_that_cannot_reach_the_leader_serves_its_clients() {
+    let mut world = cluster(0, 3, false);
+    world.load = Some(10 * MS);
+    for cut in [Cut::OneWay(0, 1), Cut::OneWay(1, 0)].repeat(2) {
+        world.run_for(5 * TIMEOUT);
+        world.cut(30 * TIMEOUT, cut);
+        let before = world.hosts[1].clients.answers;
+        world.run_for(30 * TIMEOUT);
+        assert!(world.hosts[1].clients.answers > before + 5, "{cut:?}");
+    }
+    world.check();
+}
+
+#[test]
+fn clients_of_a_busy_leader_leave_room_for_those_of_others() {
+    let mut world = cluster(0, 3, false);
+    let (flood, other): (Vec<End>, End) = ((0..16).map(|_| world.connect(0)).collect(), world.connect(1));
+    // Several times what may be in flight.
+    flood.iter().for_each(|end| world.send(*end, 30_000));
+    world.run_for(5 * MS);
+    let time = world.write(other);
+    let answered: usize = flood.iter().map(|end| world.network.borrow().sockets[*end].received.len() / super::ledger::REPLY).sum();
+    assert!(answered < 16 * 30_000 && time < 5 * MS, "{time} ns, after {answered} other commands");
+}
+
+#[test]
+fn a_replica_that_has_all_the_clients_leads() {
+    let mut world = cluster(0, 3, false);
+    let mut leader_after = |hosts: &[usize], writes: usize| {
+        let ends: Vec<End> = hosts.iter().map(|host| world.connect(*host)).collect();
+        ends.iter().cycle().take(writes).for_each(|end| _ = world.write(*end));
+        world.leader_at(0)
+    };
+    assert_eq!(leader_after(&[1], 500), 0, "it may be for a moment");
+    assert_eq!(leader_after(&[1], 700), 1, "it goes on");
+    assert_eq!(leader_after(&[0, 2], 2400), 1, "others have clients as well");
+    assert_eq!(leader_after(&[2], 1200), 2, "they are gone");
+}
+
+/// Keys and leases expire by the clock of the log: it follows real time, whatever wall clocks and leaders do.
+#[test]
+fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
+    const HOUR: u64 = 3_600_000;
+    type Fault = fn(&mut World);
+    let faults: [(&str, Fault); 7] = [
+        ("the leader's clock jumps ahead", |world| world.hosts[0].skew += HOUR),
+        ("and back", |world| world.hosts[0].skew -= HOUR),
+        ("the other clocks jump ahead", |world| (1..3).for_each(|host| world.hosts[host].skew += HOUR)),
+        ("one of those leads", |world| world.crash(0, Crash::Power)),
+        ("the first one returns", |world| world.start(0)),
+        ("all clocks are right again", |world| (1..3).for_each(|host| world.hosts[host].skew -= HOUR)),
+        ("all restart", |world| {
+            (0..3).for_each(|host| world.crash(host, Crash::Power));
+            world.supervise();
+        }),
+    ];
+    let mut world = cluster(1, 3, true);
+    world.load = Some(20 * MS);
+    world.run_for(10 * TIMEOUT);
+    for (what, fault) in faults {
+        fault(&mut world);
+        world.run_for(20 * TIMEOUT);
+        let error = world.hosts[1].view().log_time.map(|time| time.abs_diff(START + world.now() / MS));
+        assert!(error.is_some_and(|error| error < 1000), "{what}: the log is off by {error:?} ms");
+    }
+    world.check();
+}
+
+#[test]
+fn time_outs_adapt_to_the_round_trip() {
+    for round_trip in [20 * MS, 100 * MS, 200 * MS, 400 * MS] {
+        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: false, size_divisor: 1 << 6 });
+        world.network.borrow_mut().weather = Weather { min_delay: round_trip / 2, ..Weather::calm() };
+        (0..3).for_each(|host| world.start(host));
+        assert!(world.run_until(30 * round_trip + 1000 * MS, World::is_whole), "{}", world.describe());
+        let [leader, follower] = [0, 1].map(|host| world.connect(host));
+        for (end, round_trips) in [(leader, 1), (follower, 2)].repeat(10) {
+            let time = world.write(end);
+            assert!(time < round_trips * round_trip + 15 * MS, "{} ms at a round trip of {} ms", time / MS, round_trip / MS);
+        }
+        assert_eq!(world.leader_at(2), 0);
+    }
+}
+
+/// The first replica of a cluster that has grown from one to three, with its original command line and an empty data directory.
+#[test]
+fn a_first_replica_that_has_lost_its_data_does_not_go_on_alone() {
+    for is_reachable in [true, false] {
+        let mut world = cluster(0, 1, true);
+        (0..2).for_each(|_| world.join());
+        world.load = Some(20 * MS);
+        world.check();
+        assert_eq!(world.members(), [0, 1, 2]);
+        if is_reachable {
+            world.load = Some(20 * MS);
+            world.lose_data(0);
+            world.check();
+            continue;
+        }
+        world.cut(40 * TIMEOUT, Cut::Isolate(0));
+        world.hosts[0].machine.is_foreign.set(true);
+        world.lose_data(0);
+        world.run_for(80 * TIMEOUT);
+        assert!(matches!(world.hosts[0].error, Some(ReplicaError::SplitFrom(_))), "{}", world.describe());
+        world.start(0);
+        assert!(!world.hosts[0].is_running(), "its data directory is marked");
+    }
+}
+
+#[test]
+fn a_change_is_not_decided_after_its_caller_has_given_up() {
+    let mut world = cluster(0, 3, true);
+    (1..3).for_each(|host| world.crash(host, Crash::Process));
+    world.run_for(TIMEOUT);
+    world.remove(2);
+    world.run_for(40 * TIMEOUT);
+    world.check();
+    assert_eq!(world.members(), [0, 1, 2]);
+}

@@ -1,0 +1,369 @@
+//! The hosts of a simulated cluster, and the virtual time in which they run.
+
+use super::clients::{Access, Clients, poll};
+use super::driver::{Driver, Machine};
+use super::ledger::{Bare, Ledger, PROGRAM, Program};
+use super::network::{Network, Weather};
+use super::oracle::{Oracle, View, host_of};
+use super::random::Random;
+use super::system::Process;
+use super::volume::{Mount, Volume};
+use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
+use crate::environment::{Environment, lock};
+use crate::error::ReplicaError;
+use crate::handle::Launcher;
+use crate::progress::Heartbeat;
+use crate::run::{Admission, Contact, replicate};
+use crate::server::{frame, hello, kind};
+use crate::{Config, Event, Members, Start};
+use std::cell::{Cell, RefCell};
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+const SECRET: &str = "sesame";
+
+thread_local! {
+    /// The time and the host for the events that are printed; `None`: they are not.
+    static TRACE: Cell<Option<(u64, usize)>> = const { Cell::new(None) };
+    /// Set to make the running replica shut down.
+    static IS_TERMINATED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// What a cluster is like.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Shape {
+    pub(super) replicas: usize,
+    pub(super) has_disks: bool,
+    pub(super) is_typed: bool,
+    /// See [`Environment::size_divisor`].
+    pub(super) size_divisor: u64,
+}
+
+/// How a process ends at once.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Crash {
+    Process,
+    Power,
+}
+
+type Replica = Pin<Box<dyn Future<Output = Result<(), ReplicaError>>>>;
+
+pub(super) struct Host {
+    pub(super) machine: Rc<Machine>,
+    pub(super) volume: Volume,
+    /// It was not among the first members, and is started to join.
+    pub(super) is_joiner: bool,
+    pub(super) program: Program,
+    /// How many milliseconds its wall clock is ahead.
+    pub(super) skew: u64,
+    running: Option<(Replica, Arc<Process>)>,
+    is_terminated: bool,
+    /// When its next background task runs.
+    task_at: u64,
+    pub(super) clients: Clients,
+    /// The error with which its last process has ended.
+    pub(super) error: Option<ReplicaError>,
+}
+
+impl Host {
+    pub(super) fn is_running(&self) -> bool {
+        self.running.is_some()
+    }
+
+    pub(super) fn view(&self) -> View {
+        self.machine.view.borrow().clone()
+    }
+}
+
+pub(super) struct World {
+    pub(super) shape: Shape,
+    pub(super) hosts: Vec<Host>,
+    pub(super) network: Rc<RefCell<Network>>,
+    pub(super) oracle: Rc<RefCell<Oracle>>,
+    pub(super) random: Random,
+    /// The longest pause of a client between operations; `None`: the cluster is idle.
+    pub(super) load: Option<u64>,
+    /// The longest time before a background task runs.
+    pub(super) task_delay: u64,
+    pub(super) is_traced: bool,
+}
+
+pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
+    ([127, 0, 0, 1], first_port + host as u16).into()
+}
+
+fn print_event(event: &Event) {
+    TRACE.get().inspect(|(now, host)| println!("{:9.3} ms  host {host}: {event}", *now as f64 / MS as f64));
+}
+
+impl World {
+    /// The hosts of the first members, none of them running.
+    pub(super) fn new(seed: u64, shape: Shape) -> World {
+        let mut random = Random(seed);
+        let (mut network, mut oracle) = (Network::default(), Oracle::default());
+        (network.random, network.weather) = (Random(random.next()), Weather::calm());
+        let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| (0..shape.replicas).map(|host| address(port, host)).collect::<Vec<_>>());
+        (oracle.members, oracle.first_id) = (Members::first(&peers, &clients), 1);
+        let (network, oracle) = (Rc::new(network.into()), Rc::new(oracle.into()));
+        let mut world = World { shape, hosts: vec![], network, oracle, random, load: None, task_delay: MS, is_traced: false };
+        (0..shape.replicas).for_each(|_| _ = world.add_host(false));
+        world
+    }
+
+    pub(super) fn add_host(&mut self, is_joiner: bool) -> usize {
+        let (machine, host) = (Rc::<Machine>::default(), self.hosts.len());
+        machine.sync_time.set(MS);
+        self.hosts.push(Host {
+            machine,
+            volume: Volume::default(),
+            is_joiner,
+            program: self.hosts.first().map_or(Program::Defective, |first| first.program),
+            skew: 0,
+            running: None,
+            is_terminated: false,
+            task_at: u64::MAX,
+            clients: Clients::new(host, Access::Stopped),
+            error: None,
+        });
+        host
+    }
+
+    pub(super) fn now(&self) -> u64 {
+        self.network.borrow().now
+    }
+
+    /// The hosts of the newest members.
+    pub(super) fn members(&self) -> Vec<usize> {
+        self.oracle.borrow().members.list.iter().map(host_of).collect()
+    }
+
+    pub(super) fn trace(&self, what: std::fmt::Arguments<'_>) {
+        if self.is_traced {
+            println!("{:9.3} ms  {what}", self.now() as f64 / MS as f64);
+        }
+    }
+
+    /// Sends a request as an operator does, and returns the answer if it comes soon.
+    pub(super) fn ask(&mut self, host: usize, question: &str) -> Option<String> {
+        let mut out = hello(SECRET);
+        frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
+        let end = self.network.borrow_mut().connect(None, host);
+        self.network.borrow_mut().send(end, out);
+        let is_over = |world: &World| {
+            let socket = &world.network.borrow().sockets[end];
+            socket.is_broken || !socket.received.is_empty()
+        };
+        self.run_until(200 * MS, is_over);
+        let answer = self.network.borrow().sockets[end].received.get(4 + 1 + 8..).map(|text| String::from_utf8_lossy(text).into_owned());
+        self.network.borrow_mut().close(end);
+        answer
+    }
+
+    /// The command line of a host, which never changes but for the member that a joiner contacts.
+    fn command_line(&mut self, host: usize) -> (Config, Start, Option<io::Result<Contact>>) {
+        let listed = if self.hosts[host].is_joiner { host..host + 1 } else { 0..self.shape.replicas };
+        let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| listed.clone().map(|host| address(port, host)).collect());
+        let config = Config {
+            timeout: Duration::from_nanos(TIMEOUT),
+            storage: self.shape.has_disks.then(|| "data".into()),
+            secret: SECRET.into(),
+            compare_every: Duration::from_millis(500),
+            ends: || IS_TERMINATED.get(),
+            on_event: print_event,
+            ..Config::new(host - listed.start, peers, clients)
+        };
+        if !self.hosts[host].is_joiner {
+            return (config, Start::Member, None);
+        }
+        // Only the hosts with their own data are named; a removed one may be the last that knows of its removal.
+        let others: Vec<usize> =
+            (0..self.hosts.len()).filter(|other| *other != host && !self.hosts[*other].machine.is_foreign.get()).collect();
+        let running: Vec<usize> = others.iter().copied().filter(|other| self.hosts[*other].view().has_identity).collect();
+        let asked = self.random.pick(if running.is_empty() { &others } else { &running });
+        let heartbeat = self.ask(asked, &Heartbeat::default().to_string()).and_then(|text| Heartbeat::parse(&text));
+        let contact = heartbeat.and_then(|heartbeat| Some(Contact { heartbeat, members: Members::parse(&self.ask(asked, "")?)? }));
+        (config, Start::Join(address(CLIENT_PORT, asked).into()), Some(contact.ok_or(io::ErrorKind::TimedOut.into())))
+    }
+
+    /// Starts the replica of a host, unless it runs.
+    pub(super) fn start(&mut self, host: usize) {
+        if self.hosts[host].is_running() {
+            return;
+        }
+        let (config, start, contact) = self.command_line(host);
+        self.trace(format_args!("host {host} starts as {start:?}"));
+        let (process, now) = (Arc::new(Process::new(self.random.next())), self.now());
+        let Host { machine, volume, running, clients, error, is_terminated, .. } = &mut self.hosts[host];
+        let env = Environment { system: process.clone(), files: Arc::new(Mount::new(volume)), size_divisor: self.shape.size_divisor };
+        let admission = Admission::new(&env, &config, &start, contact).expect("the configuration is valid");
+        let (network, oracle) = (self.network.clone(), self.oracle.clone());
+        let driver = Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
+        let (replica, access): (Replica, _) = if self.shape.is_typed {
+            let (launcher, opening) = Launcher::new();
+            let run = async move { launcher.run(&driver, &admission, &config, Ledger::default()).await };
+            (Box::pin(async move { run.await.unwrap_or_else(|panic| panic!("{panic}")) }), Access::Opening(opening))
+        } else {
+            (Box::pin(async move { replicate(&driver, &admission, &config, Ledger::default(), Bare).await.map(drop) }), Access::Connections)
+        };
+        machine.wakes_at.set(now);
+        machine.blocked_until.set(now);
+        (*running, *clients, *error, *is_terminated) = (Some((replica, process)), Clients::new(host, access), None, false);
+        self.step(host);
+    }
+
+    pub(super) fn crash(&mut self, host: usize, crash: Crash) {
+        self.trace(format_args!("host {host} crashes: {crash:?}"));
+        self.remove_process(host);
+        if crash == Crash::Power {
+            lock(&self.hosts[host].volume).lose_power(&mut self.random);
+        }
+    }
+
+    /// Asks a replica to shut down, and waits for that.
+    pub(super) fn terminate(&mut self, host: usize) {
+        self.hosts[host].is_terminated = true;
+        assert!(self.run_until(30_000 * MS, |world| !world.hosts[host].is_running()), "host {host} does not shut down");
+    }
+
+    fn remove_process(&mut self, host: usize) {
+        let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
+        lock(volume).detach();
+        if let Some((replica, process)) = running.take() {
+            process.kill();
+            drop(replica);
+            process.kill();
+        }
+        clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
+        (*clients, *task_at) = (Clients::new(host, Access::Stopped), u64::MAX);
+        machine.view.take();
+    }
+
+    /// Makes the thread-local state that of a host.
+    fn enter(&self, host: usize) {
+        let Host { program, is_terminated, running, skew, .. } = &self.hosts[host];
+        PROGRAM.set(*program);
+        IS_TERMINATED.set(*is_terminated);
+        TRACE.set(self.is_traced.then(|| (self.now(), host)));
+        running.iter().for_each(|(_, process)| process.set_time(self.now(), *skew));
+    }
+
+    /// Lets a replica run until it waits again.
+    fn step(&mut self, host: usize) {
+        self.enter(host);
+        let Some((replica, _)) = &mut self.hosts[host].running else { return };
+        let ended = replica.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+        self.after_work(host, ended);
+    }
+
+    fn after_work(&mut self, host: usize, ended: Poll<Result<(), ReplicaError>>) {
+        let now = self.now();
+        let Host { volume, running, clients, task_at, .. } = &mut self.hosts[host];
+        clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
+        if *task_at == u64::MAX && running.as_ref().is_some_and(|(_, process)| process.has_tasks()) {
+            *task_at = now + self.random.below(self.task_delay);
+        }
+        if lock(volume).has_died {
+            self.oracle.borrow_mut().count("crashes within a disk operation");
+            let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
+            self.crash(host, crash);
+        } else if let Poll::Ready(result) = ended {
+            self.trace(format_args!("host {host} exits: {:?}", result.as_ref().map_err(ToString::to_string)));
+            self.remove_process(host);
+            self.hosts[host].error = result.err();
+        }
+    }
+
+    /// Runs until the condition holds, at most so long. Returns whether it holds.
+    pub(super) fn run_until(&mut self, duration: u64, is_done: impl Fn(&World) -> bool) -> bool {
+        #[derive(PartialEq, Eq, PartialOrd, Ord)]
+        enum Due {
+            Packet,
+            Clients(usize),
+            Replica(usize),
+            Task(usize),
+        }
+        let end = self.now() + duration;
+        while !is_done(self) {
+            let of_hosts = self.hosts.iter().enumerate().filter(|(_, host)| host.is_running()).flat_map(|(k, host)| {
+                let replica = host.machine.wakes_at.get().max(host.machine.blocked_until.get());
+                [
+                    (replica, Due::Replica(k)),
+                    (host.task_at, Due::Task(k)),
+                    (self.load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
+                ]
+            });
+            let (at, due) = of_hosts.fold((self.network.borrow().next_arrival(), Due::Packet), Ord::min);
+            let now = self.now().max(at.min(end));
+            self.network.borrow_mut().now = now;
+            match due {
+                _ if at > end => return false,
+                Due::Packet => self.deliver(),
+                Due::Replica(host) => self.step(host),
+                Due::Clients(host) => {
+                    self.enter(host);
+                    self.hosts[host].clients.call(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut(), self.load.unwrap_or(0));
+                    self.wake(host);
+                }
+                Due::Task(host) => {
+                    self.enter(host);
+                    self.hosts[host].task_at = u64::MAX;
+                    self.hosts[host].running.iter().for_each(|(_, process)| process.run_task(&mut self.random));
+                    self.after_work(host, Poll::Pending);
+                }
+            }
+        }
+        true
+    }
+
+    pub(super) fn run_for(&mut self, duration: u64) {
+        self.run_until(duration, |_| false);
+    }
+
+    fn deliver(&mut self) {
+        let Some(host) = self.network.borrow_mut().deliver() else { return };
+        if self.network.borrow().ports.get(&host).is_some_and(|ports| !ports.inbox.is_empty()) {
+            self.wake(host);
+        }
+        if !self.shape.is_typed {
+            self.hosts[host].clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
+        }
+    }
+
+    pub(super) fn wake(&self, host: usize) {
+        self.hosts[host].machine.wakes_at.set(self.now());
+    }
+
+    /// Proposes a poisoned command at a host, and waits for the answer. Returns whether that says that it has panicked.
+    pub(super) fn poison(&mut self, host: usize) -> bool {
+        self.enter(host);
+        let Some((operation, pending)) = self.hosts[host].clients.poison(self.now(), &mut self.oracle.borrow_mut()) else { return false };
+        self.wake(host);
+        let (pending, answer) = (RefCell::new(pending), RefCell::new(Poll::Pending));
+        self.run_until(5000 * MS, |_| {
+            *answer.borrow_mut() = poll(&mut pending.borrow_mut());
+            answer.borrow().is_ready()
+        });
+        let has_panicked = matches!(answer.into_inner(), Poll::Ready(Err(crate::Error::Panicked(_))));
+        if has_panicked {
+            self.oracle.borrow_mut().refuse(operation);
+        }
+        has_panicked
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        for Host { volume, running, .. } in &mut self.hosts {
+            lock(volume).detach();
+            if let Some((replica, process)) = running.take() {
+                drop(replica);
+                process.kill();
+            }
+        }
+    }
+}
