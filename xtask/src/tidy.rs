@@ -78,7 +78,6 @@ const ARROWS: [(&str, &[&str]); 25] = [
             "heardof-node",
             "heardof-prove",
             "heardof-sim",
-            "heardof-linear",
             "heardof-log",
             "heardof-logic",
         ],

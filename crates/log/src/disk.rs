@@ -63,6 +63,8 @@ pub struct Disk {
     snapshots: Snapshots,
     /// Set once the disk has been full.
     scarcity: Option<Scarcity>,
+    /// The replica is about to exit.
+    pub(crate) is_closing: bool,
     /// How often the disk was full.
     pub full: u64,
     _lock: Lock,
@@ -137,6 +139,7 @@ impl Disk {
             stuck: None,
             snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
             scarcity: None,
+            is_closing: false,
             full: 0,
             _lock: lock,
         };
@@ -245,6 +248,7 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
+            None if self.is_closing || replica.has_failed() => journal.write_last(replica),
             None => journal.write(replica),
         };
         let mut resumed = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;

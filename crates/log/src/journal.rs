@@ -180,9 +180,14 @@ impl Journal {
         let urgent = !self.waits.is_empty() || self.size > MUCH || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
         let has_place = replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
-        // The next start has to find the slot that has ended the epoch, or stopped the replica.
-        let is_last = self.sealed_epoch != replica.members().epoch || self.noted > self.sealed && replica.has_failed();
-        (urgent || has_place || is_last).then(|| self.seal(replica))
+        // A removed replica exits when the others have stored the change.
+        let has_members = self.sealed_epoch != replica.members().epoch;
+        (urgent || has_place || has_members).then(|| self.seal(replica))
+    }
+
+    /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to find every slot that it has applied.
+    pub(crate) fn write_last<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
+        if self.noted > self.sealed { Some(self.seal(replica)) } else { self.write(replica) }
     }
 
     fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {

@@ -372,6 +372,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         let is_postponed = self.postpones_snapshot();
         let Some(disk) = &mut self.disk else { return Ok(false) };
         disk.postpone(is_postponed);
+        disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;
         for (slot, round) in &durable {
             node.handle_durable(now, *slot, *round, &mut self.replica);
@@ -418,7 +419,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         if self.outgoing.streams.more || self.replica.has_failed() || self.embedded.as_ref().is_some_and(Sessions::have_more) {
             return Duration::ZERO;
         }
-        if self.outgoing.is_being_written() || self.catch_up.waits() {
+        // A new cluster takes several turns to begin, which no message triggers if it has one replica.
+        let is_beginning = self.peers.identity.is_upgrading() && self.now < catch_up::SETTLED;
+        if self.outgoing.is_being_written() || self.catch_up.waits() || is_beginning {
             return SHORTEST_SLEEP;
         }
         let patience = if self.replica.open() > 0 { Duration::from_nanos(self.timing.election_timeout() / 2) } else { Duration::MAX };

@@ -50,7 +50,7 @@ and all replicas may stop at once. Without it, a restarted replica fetches the s
 replicas must still have it.
 SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over leadership.
 Events are logged to standard output, one per line, as key=value pairs.
-Exit codes: 2 usage, environment, or a state that differs from that of the others";
+Exit codes: 2 usage, environment, data that is damaged or of another cluster, or a state that differs from that of the others";
 
 /// Set when a signal asks the program to stop.
 static ENDS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);

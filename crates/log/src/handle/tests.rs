@@ -78,8 +78,7 @@ impl Directory {
             answer => answer.map(|()| true).expect("it is executed or refused"),
         };
         let stored = values.iter().filter(is_stored).cloned().collect();
-        // The journal records that a slot is decided with the next vote.
-        log.read(|_| ()).wait().and_then(|()| log.close().wait()).expect("it ends");
+        log.close().wait().expect("it ends");
         stored
     }
 
@@ -216,10 +215,10 @@ impl State for Ambiguous {
 #[test]
 fn a_state_that_would_be_read_back_differently_does_not_replace_the_journal() {
     let directory = Directory::new("ambiguous");
-    directory.write::<u64>(&[7, 7]);
+    directory.write::<u64>(&[7]);
     let log = directory.open(Ambiguous::Small(0)).expect("the commands can be read");
     let mut watch = log.watch();
     let error = std::iter::repeat_with(|| watch.wait()).find_map(Result::err);
     assert!(matches!(&error, Some(Error::Failed(why)) if why.contains("read back with another value")), "{error:?}");
-    assert_eq!(directory.read::<u64>(false), Ok(texts([7, 7])));
+    assert_eq!(directory.read::<u64>(false), Ok(texts([7])));
 }

@@ -15,6 +15,8 @@ use std::ops::Range;
 pub(crate) struct Reading {
     past: Past,
     standing: Standing,
+    /// The journals are not all of one cluster.
+    has_two_charters: bool,
     /// The slots whose last vote is also their decision, for each journal.
     known: Vec<Range<u64>>,
     entries: BTreeMap<u64, SlotEntry>,
@@ -40,6 +42,9 @@ impl Reading {
         let tail =
             visit_journal(owner, file, &mut |slot, round, bytes| is_understood &= self.put(slot, round, bytes, &mut known).is_some())?;
         self.known.push(known);
+        if self.has_two_charters {
+            return Ok(Err(Refusal::Foreign { what: "cluster than the journal before it" }));
+        }
         let unknown = Refusal::Damaged { at: 0, why: "an entry cannot be decoded; it may be of a later release" };
         Ok(tail.and_then(|tail| if is_understood { Ok(tail) } else { Err(unknown) }))
     }
@@ -54,7 +59,10 @@ impl Reading {
                 *known = begun..noted;
             }
             (LIVES, None) => self.past.lives = Incarnations::from_bytes(bytes)?,
-            (STANDING, None) => self.standing = Standing::parse(bytes)?,
+            (STANDING, None) => {
+                let earlier = std::mem::replace(&mut self.standing, Standing::parse(bytes)?).charter;
+                self.has_two_charters |= earlier.is_some_and(|earlier| self.standing.charter != Some(earlier));
+            }
             (MARK | LIVES | STANDING, _) => return None,
             (_, Some(round)) => _ = self.entries.insert(slot, SlotEntry::Voted(read_vote(round, bytes)?)),
             (_, None) => _ = self.entries.insert(slot, SlotEntry::Decided(Batch::from_bytes(bytes).ok()?)),

@@ -20,7 +20,7 @@ const WRITTEN: u64 = 10_000_000;
 /// So long after its start a replica does without an answer to the question whether it is behind.
 const CAUGHT_UP: u64 = 300_000_000;
 /// So long after the start of a replica it does not write its state on its disk: it may be about to take that of another one.
-const SETTLED: u64 = 2_000_000_000;
+pub(super) const SETTLED: u64 = 2_000_000_000;
 
 /// What this replica asks for to catch up.
 pub(super) struct CatchUp {
