@@ -116,6 +116,11 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// A thread that may serialize or deserialize. An unoptimised program needs more than the default stack for the deepest values.
+pub(crate) fn thread(name: &str) -> std::thread::Builder {
+    std::thread::Builder::new().name(name.into()).stack_size(32 << 20)
+}
+
 /// A random number. The standard library seeds the keys of its hash maps from the operating system.
 pub(crate) fn random_number() -> u64 {
     RandomState::new().build_hasher().finish()
@@ -134,7 +139,7 @@ impl System for Os {
 
     fn worker(&self) -> Box<dyn Worker> {
         let (tasks, queue) = channel::<Task>();
-        std::thread::spawn(move || queue.into_iter().for_each(|task| task()));
+        thread("heardof-job").spawn(move || queue.into_iter().for_each(|task| task())).expect("the system has room for another thread");
         Box::new(tasks)
     }
 

@@ -88,7 +88,7 @@ impl fmt::Display for ReplicaError {
             ReplicaError::Contact(address, error) => write!(f, "{address}: {error}"),
             ReplicaError::Machine(step, fault) => {
                 match step {
-                    MachineStep::Apply { slot } => write!(f, "cannot apply slot {slot} of the log")?,
+                    MachineStep::Apply { slot } => write!(f, "stopped at slot {slot} of the log")?,
                     MachineStep::ReadSnapshot => f.write_str("cannot read the snapshot")?,
                     MachineStep::WriteSnapshot => f.write_str("cannot write a snapshot")?,
                 }

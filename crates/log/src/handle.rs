@@ -27,7 +27,7 @@ pub use state::{Entry, State};
 pub use status::{Status, Watch};
 
 use crate::encoding::{Format, encode_command};
-use crate::environment::Environment;
+use crate::environment::{Environment, thread};
 use crate::error::ReplicaError;
 use crate::run::{Admission, Driver};
 use crate::{Address, Config, Start};
@@ -127,14 +127,14 @@ impl<S: State> Log<S> {
                 Ok(admission) => admission,
                 Err(error) => return failed(error.to_string()),
             };
-            let thread = config.thread.clone();
+            let shared = config.thread.clone();
             let replica = async move |scheduler: Scheduler| _ = launcher.run(&scheduler, &admission, &config, state).await;
-            match thread {
-                Some(thread) => thread.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
+            match shared {
+                Some(shared) => shared.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
                 None => Scheduler::block_on(replica),
             }
         };
-        match std::thread::Builder::new().name("heardof-log".into()).spawn(begin) {
+        match thread("heardof-log").spawn(begin) {
             Ok(_) => pending,
             Err(error) => Pending::known(Err(Error::Failed(error.to_string()))),
         }

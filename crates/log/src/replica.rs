@@ -182,10 +182,10 @@ impl<S: StateMachine> Replica<S> {
         self.may_vote_in(self.applied)
     }
 
-    /// Whether it is a member that knows its epoch, and no earlier incarnation has voted in this slot without a record.
+    /// Whether it is a running member that knows its epoch, and no earlier incarnation has voted in this slot without a record.
     #[inline]
     fn may_vote_in(&self, slot: u64) -> bool {
-        self.recovery.participation.includes(slot) && self.knows_epoch() && !self.is_learner()
+        self.recovery.participation.includes(slot) && self.knows_epoch() && !self.is_learner() && !self.has_failed()
     }
 
     /// Whether it follows the log without a vote. Its process id is the one after those of the members.

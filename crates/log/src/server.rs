@@ -232,6 +232,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.connections.update_overflow(clients);
         self.answer_clients(clients);
         if self.replica.has_failed() {
+            self.report_conflict(clients);
             return self.connections.flush(clients);
         }
         self.update_waiting(clients);
@@ -364,8 +365,11 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             // The others are to learn of the change at once.
             node.hurry();
         }
+        if self.replica.has_failed() {
+            return self.is_reporting_conflict();
+        }
         self.report_changes();
-        !self.replica.has_failed() && !self.may_go() && !self.has_ended()
+        !self.may_go() && !self.has_ended()
     }
 
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
@@ -416,7 +420,10 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn patience(&self) -> Duration {
-        if self.outgoing.streams.more || self.replica.has_failed() || self.embedded.as_ref().is_some_and(Sessions::have_more) {
+        if self.replica.has_failed() {
+            return SHORTEST_SLEEP;
+        }
+        if self.outgoing.streams.more || self.embedded.as_ref().is_some_and(Sessions::have_more) {
             return Duration::ZERO;
         }
         // A new cluster takes several turns to begin, which no message triggers if it has one replica.

@@ -17,6 +17,9 @@ const IDLE: Duration = Duration::from_secs(1);
 /// A node whose network cannot be watched has a turn so often.
 const UNWATCHED: Duration = Duration::from_millis(1);
 
+/// The nodes run code of their applications, such as decoding deeply nested values.
+const STACK_BYTES: usize = 32 << 20;
+
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 type Start = Box<dyn FnOnce(Scheduler) -> Task + Send>;
 
@@ -48,7 +51,10 @@ impl SharedThread {
     pub fn new() -> io::Result<SharedThread> {
         let (poll, (starts, started)) = (Poll::new()?, channel());
         let (waker, registry) = (mio::Waker::new(poll.registry(), Token(0))?.into(), poll.registry().try_clone()?);
-        std::thread::Builder::new().name("heardof-shared".into()).spawn(move || take_turns(poll, &registry.into(), &started))?;
+        std::thread::Builder::new()
+            .name("heardof-shared".into())
+            .stack_size(STACK_BYTES)
+            .spawn(move || take_turns(poll, &registry.into(), &started))?;
         Ok(SharedThread { starts, waker })
     }
 

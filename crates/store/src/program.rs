@@ -192,6 +192,11 @@ fn certify(given: &Given, folder: &str) -> Result<(), String> {
 fn members(admin: &Admin, remove: Option<&String>) -> std::io::Result<()> {
     // First, for the replica that is asked may be the one that goes.
     let progress = admin.progress()?;
+    if let Some(name) =
+        remove.filter(|name| !progress.is_empty() && progress.iter().all(|replica| replica.identity != heardof_log::identity(name)))
+    {
+        eprintln!("warning: {name} is not a member");
+    }
     let members = remove.map_or_else(|| admin.members(), |name| admin.remove(name))?;
     let line = |replica: &Progress, life: u64| {
         let location = replica.location.as_ref().map_or_else(|| format!("{} ?", replica.identity), Location::to_string);

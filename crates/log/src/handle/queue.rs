@@ -15,10 +15,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How many bytes of requests may wait at one replica. A further request blocks its caller while the log makes progress, and is refused
-/// when the log has made none for a second.
+/// How many bytes of requests may wait at one replica. A further request blocks its caller while the log makes progress. It is refused after
+/// ten seconds without progress, and after one if the replica reaches no majority.
 pub const MAX_QUEUED: usize = 128 << 20;
-const STALL_TIMEOUT: Duration = Duration::from_secs(1);
+const STALL_TIMEOUT: Duration = Duration::from_secs(10);
+const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
 /// How long `open` waits for the cluster to get its identity, and with it format 2, in milliseconds. It gets none during an upgrade.
 const UPGRADE_TIMEOUT: u64 = 2000;
 
@@ -121,7 +122,8 @@ impl<S: State> Queue<S> {
         waiting.pressure = Pressure::Blocked;
         // `propose_all` has not woken it yet.
         waiting.waker.as_ref().inspect(|waker| waker.wake());
-        let (mut waiting, wait) = self.has_room.wait_timeout(waiting, STALL_TIMEOUT).unwrap_or_else(PoisonError::into_inner);
+        let timeout = if self.board.status().health.is_ready { STALL_TIMEOUT } else { STALL_TIMEOUT_WITHOUT_MAJORITY };
+        let (mut waiting, wait) = self.has_room.wait_timeout(waiting, timeout).unwrap_or_else(PoisonError::into_inner);
         if wait.timed_out() && waiting.pressure == Pressure::Blocked {
             waiting.pressure = Pressure::Stalled;
         }

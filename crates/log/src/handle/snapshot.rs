@@ -6,6 +6,7 @@ use super::fault::StateFault;
 use super::message;
 use super::panics::Panics;
 use crate::encoding::{Format, fingerprint, read_value, write_value};
+use crate::environment::thread;
 use crate::{SnapshotReader, State, TakePiece};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -117,7 +118,8 @@ impl<S: State> SnapshotReader for Reading<S> {
                 if first.len() > PIECE {
                     let (pieces, arrived) = sync_channel(WAITING);
                     let stream = Arrived { pieces: arrived, piece: std::mem::take(first), at: 0 };
-                    *self = Reading::Streamed(pieces, std::thread::spawn(|| Snapshot::read(stream)));
+                    let reader = thread("heardof-read").spawn(|| Snapshot::read(stream));
+                    *self = Reading::Streamed(pieces, reader.expect("the system has room for another thread"));
                 }
             }
         }

@@ -19,7 +19,8 @@ use crate::standing::Ticket;
 use crate::{Config, Disk, Event, Location, Members, Replica, StateMachine};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
-use heardof_node::storage::Owner;
+use heardof_net::NetError;
+use heardof_node::storage::{Owner, Refusal};
 use std::io;
 use std::path::Path;
 
@@ -96,7 +97,13 @@ impl Admission {
         let name = digest_bytes(self.own.identity().to_string().as_bytes());
         let owner = Owner { cluster: name, fingerprint: crate::fingerprint(), process: Pid::new(0) };
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
-        Disk::restore(&self.env, directory, owner, &mut replica).map(|disk| (disk, replica))
+        match Disk::restore(&self.env, directory, owner, &mut replica) {
+            // Where the owner has a cluster, a replica has its name.
+            Err(ReplicaError::Environment(NetError::Refused { path, refusal: Refusal::Foreign { what: "cluster" } })) => {
+                Err(NetError::Refused { path, refusal: Refusal::Foreign { what: "replica, by its name or address" } }.into())
+            }
+            restored => restored.map(|disk| (disk, replica)),
+        }
     }
 
     /// The replica with what its data directory has, and the members with which it goes on. A refused directory is not written to.
@@ -154,7 +161,12 @@ impl Admission {
             Some(ticket) => return self.reported_members(ticket.admitted.unwrap_or(ticket.epoch).max(known.epoch)).cloned(),
             None => {}
         }
-        let reported = self.reported_members(0)?;
+        // It has joined under an earlier release. The replica that it contacted then may be gone for good.
+        let has_joined = known.place(own).is_some_and(|me| known.list[me].life != 0);
+        let reported = match self.reported_members(0) {
+            Err(_) if has_joined => return Ok(known),
+            reported => reported?,
+        };
         let is_listed = reported.place(own).is_some();
         if known.place(own).is_some() && (is_listed || known.epoch > reported.epoch) {
             return Ok(known);

@@ -7,6 +7,7 @@
 //! | this replica's own data | the members: it stops if a majority of them has another identity |
 
 use super::connections::Connection;
+use super::messages::kind;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
@@ -24,6 +25,9 @@ use std::net::SocketAddr;
 
 /// How long frames without the identity are accepted after this replica has stopped sending such frames, in nanoseconds.
 const RENAMING_PERIOD: u64 = 1_000_000_000;
+/// How long a replica that has found a conflict stays to tell the others, and how often it does so; in nanoseconds.
+const CONFLICT_PERIOD: u64 = 500_000_000;
+const REPEAT_CONFLICT: u64 = 50_000_000;
 /// How many foreign replicas are remembered.
 const MAX_FOREIGN: usize = 64;
 
@@ -33,6 +37,8 @@ pub(super) struct Identity {
     naming: Naming,
     /// The foreign replicas that were reported, each with its cluster if that lists all members of this one.
     foreign: BTreeMap<SocketAddr, Option<ClusterId>>,
+    /// The slot before which another replica has a different log, and until when this one reports that.
+    conflict: Option<(u64, u64)>,
 }
 
 /// Which cluster name the frames of the node have. A running cluster changes it in steps, so that no frame is dropped.
@@ -52,7 +58,7 @@ enum Naming {
 
 impl Identity {
     pub(super) fn new(own: Credentials) -> Identity {
-        Identity { own, naming: Naming::Unset, foreign: BTreeMap::new() }
+        Identity { own, naming: Naming::Unset, foreign: BTreeMap::new(), conflict: None }
     }
 
     /// Whether members may run an earlier release, as far as the state machine knew at the start of this turn.
@@ -124,8 +130,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some((slot, _)) = beat.histories.iter().find(differs).filter(|_| !injected(Bug::ConflictIgnored)) {
             self.events.emit(&Event::warn("conflict").with("slot", slot));
             self.replica.fail(ReplicaError::Conflict { slot: *slot });
+            self.peers.identity.conflict = Some((*slot, self.now + CONFLICT_PERIOD));
         }
         true
+    }
+
+    pub(super) fn is_reporting_conflict(&self) -> bool {
+        self.peers.identity.conflict.is_some_and(|(_, until)| self.now < until)
+    }
+
+    /// Shows the others the hash that differs, so that the replicas with the other history stop, too.
+    pub(super) fn report_conflict(&mut self, clients: &mut impl Network) {
+        let Some((slot, _)) = self.peers.identity.conflict.filter(|_| self.now >= self.peers.ask_at) else { return };
+        self.peers.ask_at = self.now + REPEAT_CONFLICT;
+        let text = self.heartbeat(Some(slot)).to_string();
+        self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
     }
 
     #[cold]

@@ -349,7 +349,7 @@ impl World {
         write(self, 1);
         let kept = data_files(&lock(&self.hosts[0].volume));
         self.start(0);
-        let has_stopped = |world: &World| matches!(world.hosts[0].error, Some(ReplicaError::Conflict { .. }));
+        let has_stopped = |world: &World| world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })));
         assert!(self.run_until(20 * TIMEOUT, has_stopped), "two histories go unnoticed:\n{}", self.describe());
         let after = lock(&self.hosts[0].volume).files();
         assert!(after.contains_key("diverged") && kept.iter().all(|(name, data)| after.get(name) == Some(data)), "a history is not kept");

@@ -139,7 +139,9 @@ impl World {
                 *pending_removals += usize::from(self.members().contains(&host));
             }
             Fault::ForeignDirectory => {
-                self.make_whole();
+                // A joiner that has not heard of an identity yet takes that of any cluster at its contact's address.
+                let knows_cluster = |world: &World| world.hosts.iter().all(|host| !host.is_running() || host.view().has_identity);
+                self.recover("not all know their cluster", |world| world.is_whole() && knows_cluster(world));
                 self.use_foreign_directory(host);
             }
             Fault::Damage => self.damage(host),
