@@ -48,7 +48,10 @@ pub(super) fn is_full(error: &io::Error) -> bool {
 /// Appends filler and syncs it: all of it, or none.
 pub(super) fn fill(file: &mut dyn File, count: u64) -> io::Result<()> {
     let before = file.seek(SeekFrom::End(0))?;
-    let filled = file.write_all(&vec![FILLER; count as usize]).and_then(|()| file.sync_all());
+    // Small writes keep the folios of Linux's page cache small. Every sync of a vote walks the whole folio that it has changed.
+    let part = [FILLER; 16 << 10];
+    let mut lengths = (0..count).step_by(part.len()).map(|at| (count - at).min(part.len() as u64) as usize);
+    let filled = lengths.try_for_each(|length| file.write_all(&part[..length])).and_then(|()| file.sync_all());
     if filled.is_err() {
         file.set_length(before)?;
     }
