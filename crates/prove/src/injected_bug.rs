@@ -19,4 +19,26 @@ heardof_core::bugs! {
     HaltedHeard "halted-heard",
     /// The number of a phase stands in the place of a count.
     PhaseIsCount "phase-is-count",
+    /// The axiom of `ranked` also covers a negative rank, which `len() - 1` is for an empty mailbox on a path that is not taken.
+    RankedBelowZero "ranked-below-zero",
+    /// The axiom of `min` claims a smallest message even in an empty mailbox.
+    MinOfNothing "min-of-nothing",
+    /// The axiom of `most_often` resolves a tie in favour of the largest message.
+    TieTakesLargest "tie-takes-largest",
+    /// The axiom of `max_by_key` claims that no other message has the largest key.
+    KeysNeverTie "keys-never-tie",
+    /// An axiom claims that no process is its own successor, which is false only for n = 1.
+    SuccessorDiffers "successor-differs",
+    /// The axiom of division excludes the remainder 0.
+    RemainderPositive "remainder-positive",
+    /// The axiom of `join` claims that the result is one of its arguments.
+    JoinIsArgument "join-is-argument",
+    /// The bound on altered messages is strict.
+    FewerFaults "fewer-faults",
+    /// The kernel after a round ignores the earlier rounds.
+    KernelForgets "kernel-forgets",
+    /// The range of a machine word excludes its largest number.
+    WordTooNarrow "word-too-narrow",
+    /// `exists_value` ranges over all numbers instead of those that occur in a state.
+    AnyValueOccurs "any-value-occurs",
 }

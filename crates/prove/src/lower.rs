@@ -58,6 +58,8 @@ mod mailbox;
 mod methods;
 mod occurs;
 mod operators;
+#[expect(dead_code, unused_imports, reason = "only the cross-check reads the record")]
+pub(crate) mod record;
 mod rounds;
 mod simplify;
 mod symbols;

@@ -7,6 +7,7 @@ mod refutation;
 mod several;
 mod soundness;
 mod texts;
+mod translation;
 mod unrefuted;
 mod vacuity;
 mod widths;

@@ -1,6 +1,7 @@
 //! From formulas to conditions: which hypotheses, which goal, under which name.
 
 use super::eval::{Eval, Hearing, Obligation};
+use super::record::Source;
 use super::rounds::{Relation, relation};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
@@ -15,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// What a specification function is asked about.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum When {
+pub(crate) enum When {
     /// The state at a place, and the heard-of sets of the round after it.
     At(Place),
     /// The states before and after a round.
@@ -99,6 +100,9 @@ impl<'a> Assembly<'a> {
     pub(super) fn spec(&mut self, number: usize, when: When) -> Lowered<Term> {
         if !self.specs.contains_key(&(number, when)) {
             let made = self.made(number, when);
+            if let (Ok(formula), obligations) = &made {
+                self.world.sources.note(Source::Spec { spec: number, when }, &[*formula], obligations);
+            }
             self.specs.insert((number, when), made);
         }
         self.specs[&(number, when)].0.clone()
@@ -242,6 +246,7 @@ impl<'a> Assembly<'a> {
             Err(trouble) => return self.gap_at(name, function, &trouble),
         };
         let parts = goals(&mut self.world.terms, goal);
+        self.world.sources.splits.push((goal, parts.clone()));
         let many = parts.len() > 1;
         for (k, goal) in parts.into_iter().enumerate() {
             let stem = if many { format!("{name}.{}", k + 1) } else { name.to_string() };
@@ -288,6 +293,7 @@ impl<'a> Assembly<'a> {
             let rounds = terms.times(self.algorithm.rounds.len() as i64, phase);
             let number = terms.add([rounds, at]);
             let formula = terms.eq(round, number);
+            self.world.sources.note(Source::RoundNumber { round: boundary }, &[formula], []);
             condition.hypotheses.push(Hypothesis { label: Origin::Sort("round").to_string(), formula });
         }
         Ok(())
@@ -321,7 +327,9 @@ impl<'a> Assembly<'a> {
         let terms = &mut self.world.terms;
         let parts: Vec<Term> = equations.into_iter().map(|(symbol, value)| terms.eq(symbol, value)).collect();
         let body = terms.and(parts);
-        Ok(terms.forall(&[variable], body))
+        let formula = terms.forall(&[variable], body);
+        self.world.sources.note(Source::Init, &[formula], []);
+        Ok(formula)
     }
 
     /// Every round keeps the invariants, and has the properties of two states.

@@ -11,6 +11,7 @@
 
 use super::conditions::{Assembly, Draft, When, after};
 use super::eval::{Eval, Moment, Obligation};
+use super::record::Source;
 use super::rounds::nobody_blocks;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
@@ -132,10 +133,10 @@ impl<'a> Assembly<'a> {
         let Some(function) = self.algorithm.coordinator.as_ref().filter(|_| !injected(Bug::CoordinatorFree)) else { return };
         let draft = self.draft(0);
         let phase = self.world.phase(Place::HERE);
-        let before = (self.world.terms.clone(), self.world.rotations.clone());
+        let before = (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
         match Eval::new(&mut self.world).of_phase(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
-            Ok(obligations) if obligations.is_empty() => (self.world.terms, self.world.rotations) = before,
+            Ok(obligations) if obligations.is_empty() => (self.world.terms, self.world.rotations, self.world.facts) = before,
             Ok(obligations) => obligations.iter().for_each(|o| self.owe("coordinator", "coordinator", &draft, o)),
             Err(trouble) => self.gap_at("defined/coordinator", "coordinator", &trouble),
         }
@@ -206,5 +207,6 @@ fn alone<'a>(world: &mut World<'a>, function: &'a Function, init: bool) -> Lower
     eval.me = Some(Moment { id, receiver: None, place: Place::START, step: None });
     eval.scope.push(variable);
     eval.call(function, arguments)?;
+    eval.world.sources.note(if init { Source::Init } else { Source::Halted }, &[], &eval.obligations);
     Ok(eval.obligations)
 }

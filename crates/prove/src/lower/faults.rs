@@ -17,6 +17,7 @@ use super::eval::{Eval, trouble};
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Mailbox, Value};
 use super::world::{Fact, Lowered, Place, World};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term};
 use heardof_core::ir::{Pos, Round};
@@ -75,7 +76,7 @@ impl World<'_> {
                 let body = terms.and([heard, is]);
                 let them = terms.comprehension(j, body);
                 let number = terms.card(them);
-                let few = terms.le(number, at_most);
+                let few = if injected(Bug::FewerFaults) { terms.lt(number, at_most) } else { terms.le(number, at_most) };
                 let formula = terms.forall(&[i], few);
                 self.facts.push(Fact { about, label: Origin::Faults.to_string(), formula });
                 self.corruption.altered.insert(step, about);
@@ -107,7 +108,7 @@ impl World<'_> {
             return Ok(Mailbox { guard, ..m });
         };
         let place = |what| super::world::Trouble { at: Pos::default(), what };
-        let key = (round.name.clone(), step);
+        let key = (self.index_of(round), step);
         if !self.corruption.forged.contains_key(&key) {
             let arguments = [Sort::Process, Sort::Process];
             let of = Declared { arguments: &arguments, role: Role::Given };
@@ -115,7 +116,7 @@ impl World<'_> {
             let name = format!("{}_forged", round.name);
             let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &round.message, of).map_err(place)?;
             self.ranges(&symbols, &round.message, &arguments);
-            self.corruption.forged.insert(key.clone(), symbols);
+            self.corruption.forged.insert(key, symbols);
         }
         let forged = self.corruption.forged[&key].at(&mut self.terms, &[j, receiver]);
         let terms = &mut self.terms;

@@ -16,16 +16,22 @@ use super::eval::Eval;
 use super::symbols::{ELEMENT, LATTICE};
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Algorithm, Expr, ExprNode};
 
-/// The algorithm over an arbitrary semilattice, if it has a parameter that is one.
-pub(super) fn abstracted(algorithm: &Algorithm) -> Option<Algorithm> {
+/// The sorts with which the type parameters that are semilattices are instantiated.
+pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
     let is_lattice =
         |(_, bounds, _): &&(String, String, Data)| bounds.split(|c: char| !c.is_alphanumeric()).any(|b| b == "JoinSemilattice");
-    let lattices: Vec<Data> = algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect();
+    algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
+}
+
+/// The algorithm over an arbitrary semilattice, if it has a parameter that is one.
+pub(super) fn abstracted(algorithm: &Algorithm) -> Option<Algorithm> {
+    let lattices = lattices(algorithm);
     if lattices.is_empty() {
         return None;
     }
@@ -108,7 +114,13 @@ impl<'a> Eval<'_, 'a> {
             let below = self.world.at_or_below(a, b);
             return Ok(Value::Scalar(self.here(below)));
         }
-        let variables = self.scope.clone();
+        // The scope is not enough: `halted` and `init` are also evaluated for a process whose variable is not in it.
+        let mut variables = self.scope.clone();
+        for variable in [a, b].iter().flat_map(|t| self.world.terms.free(*t)) {
+            if !variables.contains(variable) {
+                variables.push(*variable);
+            }
+        }
         let sorts: Vec<Sort> = variables.iter().map(|v| self.world.terms.variable_sort(*v)).collect();
         let about = self.terms().declare("join", &sorts, LATTICE, Role::Aggregate);
         let arguments: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
@@ -121,7 +133,12 @@ impl<'a> Eval<'_, 'a> {
         let both = terms.and([a_v, b_v]);
         let least = terms.implies(both, joined_v);
         let least = terms.forall(&[bound], least);
-        let body = terms.and([a_joined, b_joined, least]);
+        let mut body = terms.and([a_joined, b_joined, least]);
+        if injected(Bug::JoinIsArgument) {
+            let cases = [a, b].map(|argument| terms.eq(joined, argument));
+            let is_argument = terms.or(cases);
+            body = terms.and([body, is_argument]);
+        }
         let formula = terms.forall(&variables, body);
         let formula = terms.renamed(formula);
         self.world.facts.push(Fact { about, label: Origin::Axiom("join").to_string(), formula });

@@ -7,8 +7,12 @@
 //! most_often: ∀i. 0 < |mb(i)| ⇒ (∃j ∈ mb(i). pay(j) = m(i)) ∧ ∀v. #v ≤ #m(i) ∧ (#v = #m(i) ⇒ m(i) ≤ v)
 //! min:        ∀i. 0 < |mb(i)| ⇒ (∃j ∈ mb(i). pay(j) = m(i)) ∧ ∀j ∈ mb(i). m(i) ≤ pay(j)
 //! max_by_key: ∀i. 0 < |mb(i)| ⇒ (∃j ∈ mb(i). pay(j) = m(i)) ∧ ∀j ∈ mb(i). key(pay(j)) ≤ key(m(i))
+//! ranked(k):  ∀i. 0 ≤ k < |mb(i)| ⇒ (∃j ∈ mb(i). pay(j) = m(i)) ∧ #{< m(i)} ≤ k < #{≤ m(i)}
 //! pick(φ):    ∀i. (∃j ∈ mb(i). φ(pay(j))) ⇒ ∃j ∈ mb(i). φ(pay(j)) ∧ pay(j) = m(i)
 //! ```
+//!
+//! An axiom is assumed for every process, including those whose control flow does not reach the operation. There an argument such as
+//! `len() - 1` may be outside its type, so the premise must imply that a result exists for *any* integer arguments.
 //!
 //! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest (docs/reasons/language.md).
 
@@ -18,6 +22,7 @@ use super::simplify::{mentions, non_empty, under};
 use super::symbols::{Declared, LATTICE, Symbols};
 use super::value::{Fit, Mailbox, Value, at_most, equal, less};
 use super::world::{Fact, Lowered, World};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms, Var};
 use heardof_core::ir::{Expr, Lambda, Pos, Round};
@@ -233,7 +238,19 @@ impl<'a> Eval<'_, 'a> {
         let Chosen { value, is_some, axiom } = made?;
 
         let terms = &mut self.world.terms;
-        let premise = terms.and(common.iter().copied().chain([is_some.unwrap_or(there)]));
+        let mut premise = common.clone();
+        match choice {
+            Choice::Min if injected(Bug::MinOfNothing) => {}
+            _ => premise.push(is_some.unwrap_or(there)),
+        }
+        // The rank is a natural number only where control reaches the call.
+        if let Choice::Ranked(k) = choice
+            && !injected(Bug::RankedBelowZero)
+        {
+            let zero = terms.int(0);
+            premise.push(terms.le(zero, k));
+        }
+        let premise = terms.and(premise);
         let body = terms.implies(premise, axiom);
         let formula = terms.forall(&variables, body);
         let formula = terms.renamed(formula);
@@ -366,7 +383,12 @@ impl<'a> Eval<'_, 'a> {
             };
             let (mine, other) = (keyed(value.clone())?, keyed(j.payload.clone())?);
             let (a, b) = if side == Side::Smallest { (&mine, &other) } else { (&other, &mine) };
-            let below = at_most(&mut eval.world.terms, a, b);
+            let terms = &mut eval.world.terms;
+            let below = if key.is_some() && injected(Bug::KeysNeverTie) {
+                less(terms, a, b).and_then(|strictly| equal(terms, value, &j.payload).map(|same| terms.or([strictly, same])))
+            } else {
+                at_most(terms, a, b)
+            };
             eval.fit(at, below)
         })?;
         let body = self.terms().implies(j.guard, below);
@@ -400,7 +422,7 @@ impl<'a> Eval<'_, 'a> {
             }
         };
         let (others, mine) = (self.count(at, m, &other, &equal)?, self.count(at, m, value, &equal)?);
-        let (a, b) = if largest { (&other, value) } else { (value, &other) };
+        let (a, b) = if largest || injected(Bug::TieTakesLargest) { (&other, value) } else { (value, &other) };
         let before = at_most(&mut self.world.terms, a, b);
         let before = self.fit(at, before)?;
         let terms = self.terms();

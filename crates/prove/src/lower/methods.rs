@@ -2,10 +2,13 @@
 
 use super::eval::{Eval, Obligation, trouble};
 use super::operators::lambda;
+use super::record::Source;
 use super::symbols::LATTICE;
 use super::value::{Value, at_most, equal, is_empty, merge};
-use super::world::{Lowered, Place};
-use crate::term::{Role, Sort, Term};
+use super::world::{Fact, Helper, Lowered, Place, Rotation};
+use crate::injected_bug::{Bug, injected};
+use crate::origin::Origin;
+use crate::term::{Fun, Role, Sort, Term};
 use heardof_core::ir::{Expr, ExprNode, Function, Pos};
 
 impl<'a> Eval<'_, 'a> {
@@ -270,23 +273,30 @@ impl<'a> Eval<'_, 'a> {
                 let first = self.terms().eq(phase, zero);
                 Ok(Value::Scalar(self.here(first)))
             }
-            ("rotate" | "rotate_from" | "successor", _) => self.rotated(at, name, of, arguments),
+            ("rotate", _) => self.rotated(at, Rotation::Rotate, of, arguments),
+            ("rotate_from", _) => self.rotated(at, Rotation::RotateFrom, of, arguments),
+            ("successor", _) => self.rotated(at, Rotation::Successor, of, arguments),
             _ => trouble(at, format!("`{name}` is unsupported")),
         }
     }
 
     /// Rotations are arbitrary functions of what they start from, and of how many processes are on the ring if not all: from 1 to n.
-    fn rotated(&mut self, at: Pos, name: &str, of: Value, arguments: &'a [Expr]) -> Lowered<Value> {
+    fn rotated(&mut self, at: Pos, rotation: Rotation, of: Value, arguments: &'a [Expr]) -> Lowered<Value> {
+        let (name, mut sorts) = match rotation {
+            Rotation::Rotate => ("rotate", vec![Sort::Time]),
+            Rotation::RotateFrom => ("rotate_from", vec![Sort::Time, Sort::Process]),
+            Rotation::Successor => ("successor", vec![Sort::Process]),
+        };
         let Some((ring, others)) = arguments.split_last() else { return trouble(at, format!("`{name}` needs the number of processes")) };
-        let mut from = vec![self.as_scalar(at, of)?];
+        let start = self.as_scalar(at, of)?;
+        // A choice between literal phases has the sort of a count.
+        let mut from = vec![if rotation == Rotation::Successor { start } else { self.phase_of(start) }];
         for e in others {
             from.push(self.scalar(e)?);
         }
         let (ring, n) = (self.scalar(ring)?, self.terms().n());
-        let mut name = name.to_string();
-        let first = if name == "successor" { Sort::Process } else { Sort::Time };
-        let mut sorts = [first, Sort::Process][..from.len().min(2)].to_vec();
-        if ring != n {
+        let has_ring = ring != n;
+        if has_ring {
             if !self.world.terms.fits(ring, Sort::Int) {
                 return trouble(at, format!("`{name}` on a ring whose size is a phase number is unsupported"));
             }
@@ -295,21 +305,36 @@ impl<'a> Eval<'_, 'a> {
             let (some, not_more) = (terms.le(one, ring), terms.le(ring, n));
             let inside = terms.and([some, not_more]);
             self.demand("ring", at, inside);
-            name += "_within";
             sorts.push(Sort::Int);
             from.push(ring);
-        } else if name == "rotate" && self.world.algorithm.coordinator.is_none() {
+        } else if rotation == Rotation::Rotate && self.world.algorithm.coordinator.is_none() {
             return Ok(Value::Scalar(self.rotation(from[0])));
         }
-        let fun = match self.world.rotations.get(&name) {
+        let helper = Helper::Rotation { rotation, has_ring };
+        let fun = match self.world.rotations.get(&helper) {
             Some(fun) => *fun,
             None => {
+                let name = if has_ring { format!("{name}_within") } else { name.to_string() };
                 let fun = self.terms().declare(&name, &sorts, Sort::Process, Role::Given);
-                self.world.rotations.insert(name, fun);
+                self.world.rotations.insert(helper, fun);
+                if injected(Bug::SuccessorDiffers) && sorts == [Sort::Process] {
+                    self.assume_no_fixed_point(fun);
+                }
                 fun
             }
         };
         Ok(Value::Scalar(self.terms().app(fun, &from)))
+    }
+    /// The wrong axiom of [`Bug::SuccessorDiffers`].
+    fn assume_no_fixed_point(&mut self, about: Fun) {
+        let terms = self.terms();
+        let variable = terms.variable("p", Sort::Process);
+        let p = terms.var(variable);
+        let next = terms.app(about, &[p]);
+        let same = terms.eq(next, p);
+        let differs = terms.not(same);
+        let formula = terms.forall(&[variable], differs);
+        self.world.facts.push(Fact { about, label: Origin::Axiom("successor").to_string(), formula });
     }
     /// The unknown function that the coordinator is.
     fn rotation(&mut self, phase: Term) -> Term {
@@ -349,6 +374,7 @@ impl<'a> Eval<'_, 'a> {
     /// What must hold for `coordinator` to be defined in a phase.
     pub(super) fn of_phase(mut self, function: &'a Function, phase: Term) -> Lowered<Vec<Obligation>> {
         self.coordinator_by(function, phase)?;
+        self.world.sources.note(Source::Coordinator, &[], &self.obligations);
         Ok(self.obligations)
     }
 }

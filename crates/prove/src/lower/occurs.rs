@@ -131,10 +131,10 @@ fn holds_it(terms: &mut Terms, part: Term, given: &[Term], v: Term, holders: &[H
 /// The process p for which `held` is what the holder says.
 fn process_of(terms: &Terms, holder: &Holder, held: Term) -> Option<Term> {
     let Held::One(value) = holder.held else { return None };
-    match (terms.node(value), terms.node(held)) {
-        (TermNode::App(f, _), TermNode::App(g, arguments)) if f == g && arguments.len() == 1 => Some(arguments[0]),
-        _ => None,
-    }
+    let (TermNode::App(f, own), TermNode::App(g, arguments)) = (terms.node(value), terms.node(held)) else { return None };
+    // A first state may hold a function of something else, such as the coordinator of phase 0. Its other values need not occur.
+    let is_of_holder = matches!(**own, [process] if *terms.node(process) == TermNode::Var(holder.process));
+    (f == g && is_of_holder).then(|| arguments[0])
 }
 
 /// Whether every member of a set holds v, by the set's definition or by what is said of all processes.
@@ -148,7 +148,7 @@ fn members_hold_it(terms: &mut Terms, set: Term, parts: &[Term], v: Term, holder
     for part in parts {
         let TermNode::Forall(variables, body) = terms.node(*part).clone() else { continue };
         let [i] = *variables else { continue };
-        if terms.variable_sort(i) != Sort::Process {
+        if terms.variable_sort(i) != Sort::Process || terms.variable_sort(member) != Sort::Process {
             continue;
         }
         for clause in terms.conjuncts(body) {

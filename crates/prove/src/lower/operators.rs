@@ -5,7 +5,7 @@
 
 use super::eval::{Eval, trouble};
 use super::value::{Faults, Value, at_most, equal, less};
-use super::world::{Fact, Lowered};
+use super::world::{Fact, Helper, Lowered};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, TermNode};
@@ -115,7 +115,8 @@ impl<'a> Eval<'_, 'a> {
         let quotient = terms.app(about, &at);
         let (multiple, step) = (terms.times(k, quotient), terms.int(k));
         let next = terms.add([multiple, step]);
-        let (below, above) = (terms.le(multiple, a), terms.lt(a, next));
+        let below = if injected(Bug::RemainderPositive) { terms.lt(multiple, a) } else { terms.le(multiple, a) };
+        let above = terms.lt(a, next);
         let body = terms.and([below, above]);
         let formula = terms.forall(&variables, body);
         self.world.facts.push(Fact { about, label: Origin::Axiom("division").to_string(), formula });
@@ -256,11 +257,11 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// The phase with a number: the same number, of another sort.
-    fn phase_of(&mut self, number: Term) -> Term {
+    pub(super) fn phase_of(&mut self, number: Term) -> Term {
         if self.literal(number).is_some() || self.world.terms.sort(number) == Sort::Time {
             return number;
         }
-        let about = match self.world.rotations.get("phase_of") {
+        let about = match self.world.rotations.get(&Helper::PhaseOf) {
             Some(fun) => *fun,
             None => {
                 let terms = self.terms();
@@ -271,7 +272,7 @@ impl<'a> Eval<'_, 'a> {
                 let same = terms.eq(phase, k);
                 let formula = terms.forall(&[variable], same);
                 self.world.facts.push(Fact { about, label: Origin::Axiom("phase_of").to_string(), formula });
-                self.world.rotations.insert("phase_of".into(), about);
+                self.world.rotations.insert(Helper::PhaseOf, about);
                 about
             }
         };

@@ -11,6 +11,7 @@
 //! Fields that no path of `update` changes are stated separately, as the frame: `∀i. vote'(i) = vote(i)`.
 
 use super::eval::{Eval, Moment, Obligation};
+use super::record::Source;
 use super::simplify::under;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
@@ -77,7 +78,10 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
     let body = super::value::either(terms, active, changed, stays);
     let frame = terms.and(frame);
     let frame = terms.forall(&scope, frame);
-    Ok(Relation { round: terms.forall(&scope, body), frame: terms.renamed(frame), obligations })
+    let relation = Relation { round: terms.forall(&scope, body), frame: terms.renamed(frame), obligations };
+    let source = Source::Round { round: world.index_of(round), step };
+    world.sources.note(source, &[relation.round, relation.frame], relation.obligations.iter().map(|(_, obligation)| obligation));
+    Ok(relation)
 }
 
 /// What must hold for `send` to be defined, for any receiver.
@@ -115,7 +119,10 @@ pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowe
     let terms = &mut world.terms;
     let leaves = terms.not(blocks);
     let body = terms.implies(counts, leaves);
-    Ok((terms.forall(&scope, body), obligations))
+    let formula = terms.forall(&scope, body);
+    let source = world.unblocked(world.index_of(round));
+    world.sources.note(source, &[formula], &obligations);
+    Ok((formula, obligations))
 }
 
 /// Equations as a tree of the choices in their values.

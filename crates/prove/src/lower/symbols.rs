@@ -155,8 +155,9 @@ impl Symbols {
             }
             Symbols::Enum(name, tag, variants) => {
                 let tag = terms.app(*tag, arguments);
-                let variants = variants.iter().map(|fields| Some(fields.iter().map(|s| s.at(terms, arguments)).collect()));
-                Value::Enum(name, tag, variants.collect())
+                // A message chosen from a mailbox has no symbols for a variant that is never sent: its fields are unknown, not empty.
+                let known = |fields: &Vec<Symbols>| (!fields.is_empty()).then(|| fields.iter().map(|s| s.at(terms, arguments)).collect());
+                Value::Enum(name, tag, variants.iter().map(known).collect())
             }
             Symbols::Set(fun) => Value::Set(Some(terms.app(*fun, arguments))),
         }

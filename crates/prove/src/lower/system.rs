@@ -12,6 +12,7 @@ use super::operators::lambda;
 use super::simplify::{direction, holds_of_sizes, mentions};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
@@ -207,7 +208,7 @@ impl<'a> Eval<'_, 'a> {
         let holds = self.test(at, l, vec![Value::Scalar(v)]);
         self.scope.pop();
         let holds = holds?;
-        let pinned = exists && pinned(self.world, holds, v, &holders);
+        let pinned = exists && (pinned(self.world, holds, v, &holders) || injected(Bug::AnyValueOccurs));
         let among = |eval: &mut Self, v: Term, holds: Term| {
             let terms = &mut eval.world.terms;
             match (exists, pinned) {
@@ -309,7 +310,7 @@ impl<'a> Eval<'_, 'a> {
             let earlier = self.kernel_at(before)?;
             let terms = self.terms();
             let (now, then) = (terms.member(q, kernel), terms.member(q, earlier));
-            let body = terms.and([then, by_all]);
+            let body = if injected(Bug::KernelForgets) { by_all } else { terms.and([then, by_all]) };
             let same = terms.eq(now, body);
             let formula = terms.forall(&[variable], same);
             self.world.facts.push(Fact { about, label: Origin::Kernel.to_string(), formula });

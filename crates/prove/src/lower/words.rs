@@ -10,7 +10,8 @@
 use super::eval::{Eval, trouble};
 use super::symbols::Symbols;
 use super::value::Value;
-use super::world::{Fact, Lowered, World};
+use super::world::{Fact, Helper, Lowered, World};
+use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
@@ -123,7 +124,8 @@ impl World<'_> {
         let (mut found, always) = (vec![], terms.bool(true));
         numbers(terms, symbols, data, &at, always, &mut found);
         for Number { about, value, given, word } in found {
-            let inside = within(terms, value, bounds(&word));
+            let [least, most] = bounds(&word);
+            let inside = within(terms, value, [least, most.map(|most| most - i64::from(injected(Bug::WordTooNarrow)))]);
             let body = terms.implies(given, inside);
             let variables = terms.free(body).to_vec();
             let formula = terms.forall(&variables, body);
@@ -136,7 +138,7 @@ impl World<'_> {
 
     /// 0 as a number of a signed word: a literal could be taken for a count, and those are not negative.
     fn zero(&mut self) -> Term {
-        let about = match self.rotations.get("zero") {
+        let about = match self.rotations.get(&Helper::Zero) {
             Some(about) => *about,
             None => {
                 let terms = &mut self.terms;
@@ -144,7 +146,7 @@ impl World<'_> {
                 let (constant, zero) = (terms.constant(about), terms.int(0));
                 let formula = terms.eq(constant, zero);
                 self.facts.push(Fact { about, label: Origin::Axiom("zero").to_string(), formula });
-                self.rotations.insert("zero".into(), about);
+                self.rotations.insert(Helper::Zero, about);
                 about
             }
         };

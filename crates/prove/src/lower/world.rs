@@ -7,6 +7,7 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
+use super::record::Sources;
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Fit, Mailbox, Value};
 use crate::injected_bug::{Bug, injected};
@@ -26,21 +27,42 @@ pub(super) struct Trouble {
 pub(super) type Lowered<T> = Result<T, Trouble>;
 
 /// What is known of a symbol by its definition.
-pub(super) struct Fact {
-    pub(super) about: Fun,
-    pub(super) label: String,
-    pub(super) formula: Term,
+#[derive(Clone, Debug)]
+pub(crate) struct Fact {
+    pub(crate) about: Fun,
+    pub(crate) label: String,
+    pub(crate) formula: Term,
+}
+
+/// An operation that steps along a ring of processes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Rotation {
+    Rotate,
+    RotateFrom,
+    Successor,
+}
+
+/// A function that is declared when a formula first needs it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Helper {
+    /// With `has_ring`, the size of the ring is the last argument; otherwise it is n.
+    Rotation {
+        rotation: Rotation,
+        has_ring: bool,
+    },
+    PhaseOf,
+    Zero,
 }
 
 /// A round boundary.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(super) struct Place {
+pub(crate) struct Place {
     /// The copy of the state; copy 0 is the state before the first round of the condition.
-    pub(super) copy: usize,
+    pub(crate) copy: usize,
     /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an initial state.
-    pub(super) start: bool,
+    pub(crate) start: bool,
     /// Phases begun since copy 0.
-    pub(super) phases: usize,
+    pub(crate) phases: usize,
 }
 
 impl Place {
@@ -90,16 +112,17 @@ pub(super) struct World<'a> {
     pub(super) follows_coordinator: bool,
     /// The coordinator as a function of the phase, where its text is not followed.
     pub(super) coordinator: Option<Fun>,
-    /// Other functions that the text may use outside of `coordinator`, by name: `rotate`, `successor`, `phase_of`.
-    pub(super) rotations: BTreeMap<String, Fun>,
+    /// Other functions that the text may use outside of `coordinator`.
+    pub(super) rotations: BTreeMap<Helper, Fun>,
     pub(super) lattice: LatticeSymbols,
-    copies: Vec<Symbols>,
+    pub(super) sources: Sources,
+    pub(super) copies: Vec<Symbols>,
     /// The size of the smallest heard-of set of a round, and where that round begins.
     pub(super) least: BTreeMap<usize, (Fun, Place)>,
     /// `phase` and `round`, if some formula spoke of them.
     pub(super) numbers: BTreeMap<&'static str, Fun>,
     kernels: BTreeMap<usize, Fun>,
-    chances: Vec<Chance>,
+    pub(super) chances: Vec<Chance>,
     pub(super) faults: Faults,
     pub(super) corruption: Corruption,
     /// Numbers of words are more than values in an order: see `words`.
@@ -130,6 +153,7 @@ impl<'a> World<'a> {
             coordinator: None,
             rotations: BTreeMap::new(),
             lattice: LatticeSymbols::default(),
+            sources: Sources::default(),
             copies: vec![state],
             least: BTreeMap::new(),
             numbers: BTreeMap::new(),
@@ -249,6 +273,10 @@ impl<'a> World<'a> {
         }
         Ok(self.chances[step].clone())
     }
+    /// The position of a round in the phase.
+    pub(super) fn index_of(&self, round: &ir::Round) -> usize {
+        self.algorithm.rounds.iter().position(|known| std::ptr::eq(known, round)).expect("a round of this algorithm")
+    }
     /// Of how many rounds some formula spoke.
     pub(super) fn steps(&self) -> usize {
         self.chances.len()
@@ -312,5 +340,5 @@ pub(super) struct Corruption {
     pub(super) altered: BTreeMap<usize, Fun>,
     pub(super) faulty: Option<Fun>,
     /// By the round, and the copy of the state before it.
-    pub(super) forged: BTreeMap<(String, usize), Symbols>,
+    pub(super) forged: BTreeMap<(usize, usize), Symbols>,
 }

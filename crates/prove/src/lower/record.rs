@@ -1,0 +1,225 @@
+//! What each formula translates and what each symbol stands for. The cross-check compares both with the evaluator.
+//!
+//! The lowering notes a [`Translated`] wherever it turns a function of the algorithm into formulas. The meanings of symbols are read from
+//! the [`World`] at the end. A symbol without a [`Meaning`] is auxiliary: only the facts about it define it.
+
+use super::eval::Obligation;
+use super::symbols::Symbols;
+use super::world::{Helper, World};
+use crate::term::{Fun, Term};
+use std::collections::BTreeMap;
+
+pub(crate) use super::conditions::When;
+pub(crate) use super::lattice::lattices;
+pub(crate) use super::world::{Fact, Place, Rotation};
+
+/// The part of the algorithm that a formula translates.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Source {
+    /// `init`, as a description of copy 0 of the state.
+    Init,
+    /// `halted`, on copy 0 of the state.
+    Halted,
+    /// `coordinator`, in the phase of copy 0.
+    Coordinator,
+    /// `send` and `update` of a round, from copy `step` of the state to the next copy.
+    Round { round: usize, step: usize },
+    /// No process blocks in `ready` of a round that starts at copy 0.
+    Unblocked { round: usize },
+    /// A function of the specification, by its index.
+    Spec { spec: usize, when: When },
+    /// The relation between round number and phase number if copy 0 is the state before this round.
+    RoundNumber { round: usize },
+}
+
+/// The formulas of one [`Source`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Translated {
+    /// Each of a round's formulas holds of every step. Otherwise each formula is a complete translation.
+    pub(crate) formulas: Vec<Term>,
+    /// If all of them hold, the function is defined.
+    pub(crate) obligations: Vec<Term>,
+}
+
+/// The translations so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Sources {
+    pub(crate) translated: BTreeMap<Source, Translated>,
+    /// Each goal, with the conjuncts that are the goals of its conditions.
+    pub(crate) splits: Vec<(Term, Vec<Term>)>,
+}
+
+impl Sources {
+    /// Notes formulas and obligations of a source, in addition to those noted before.
+    pub(super) fn note<'o>(&mut self, source: Source, formulas: &[Term], obligations: impl IntoIterator<Item = &'o Obligation>) {
+        let translated = self.translated.entry(source).or_default();
+        add_new(&mut translated.formulas, formulas.iter().copied());
+        add_new(&mut translated.obligations, obligations.into_iter().map(|obligation| obligation.formula));
+    }
+}
+
+fn add_new(list: &mut Vec<Term>, terms: impl Iterator<Item = Term>) {
+    for term in terms {
+        if !list.contains(&term) {
+            list.push(term);
+        }
+    }
+}
+
+/// What a symbol stands for in an execution. Copies of the state and steps are counted from the first state of a condition.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Meaning {
+    N,
+    Phase,
+    Round,
+    Kernel {
+        copy: usize,
+    },
+    Heard {
+        step: usize,
+    },
+    Coin {
+        step: usize,
+    },
+    Altered {
+        step: usize,
+    },
+    Faulty,
+    Coordinator,
+    Rotation {
+        rotation: Rotation,
+        has_ring: bool,
+    },
+    /// The order of the lattice.
+    Below,
+    /// A scalar part of a structured value.
+    Part {
+        of: Whole,
+        path: Vec<Selector>,
+        leaf: Leaf,
+    },
+}
+
+/// A structured value that symbols describe.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Whole {
+    State {
+        copy: usize,
+    },
+    Parameters,
+    Input,
+    /// An optional request.
+    Request {
+        step: usize,
+    },
+    /// The message that replaces an altered one.
+    Forged {
+        round: usize,
+        step: usize,
+    },
+}
+
+/// A step from a value to one of its parts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Selector {
+    /// A field of a struct or tuple.
+    Field(usize),
+    /// The content of an option. It is absent in `None`.
+    Content,
+    /// A field of a variant. It is absent in the other variants.
+    VariantField { variant: usize, field: usize },
+}
+
+/// How a symbol encodes the part that it stands for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Leaf {
+    /// A scalar or a set, as it is.
+    Value,
+    IsSome,
+    /// An optional number, −1 for `None`.
+    OptionalNumber,
+    /// The index of the variant.
+    Tag,
+}
+
+/// Everything that the lowering knows about the formulas of a problem beyond the problem itself.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Record {
+    pub(crate) sources: Sources,
+    pub(crate) meanings: BTreeMap<Fun, Meaning>,
+    pub(crate) facts: Vec<Fact>,
+}
+
+impl World<'_> {
+    /// The source of the formula that no process waits in a round.
+    pub(super) fn unblocked(&self, round: usize) -> Source {
+        Source::Unblocked { round }
+    }
+
+    /// The record of the lowering so far.
+    pub(super) fn record(&self) -> Record {
+        let mut meanings = BTreeMap::new();
+        let mut parts = |of: Whole, symbols: &Symbols| describe(symbols, of, &mut vec![], &mut meanings);
+        parts(Whole::Parameters, &self.parameters);
+        parts(Whole::Input, &self.input);
+        for (copy, symbols) in self.copies.iter().enumerate() {
+            parts(Whole::State { copy }, symbols);
+        }
+        for (step, chance) in self.chances.iter().enumerate() {
+            chance.request.iter().for_each(|symbols| parts(Whole::Request { step }, symbols));
+        }
+        for (&(round, step), symbols) in &self.corruption.forged {
+            parts(Whole::Forged { round, step }, symbols);
+        }
+
+        let singles = [
+            (self.terms.find("n"), Meaning::N),
+            (self.numbers.get("phase").copied(), Meaning::Phase),
+            (self.numbers.get("round").copied(), Meaning::Round),
+            (self.corruption.faulty, Meaning::Faulty),
+            (self.coordinator, Meaning::Coordinator),
+            (self.lattice.below, Meaning::Below),
+        ];
+        meanings.extend(singles.into_iter().filter_map(|(fun, meaning)| Some((fun?, meaning))));
+        for (step, chance) in self.chances.iter().enumerate() {
+            meanings.extend([(chance.heard, Meaning::Heard { step }), (chance.coin, Meaning::Coin { step })]);
+        }
+        meanings.extend(self.corruption.altered.iter().map(|(&step, &fun)| (fun, Meaning::Altered { step })));
+        for copy in 0..=self.copies.len().max(self.chances.len()) {
+            meanings.extend(self.kernel_symbol(copy).map(|fun| (fun, Meaning::Kernel { copy })));
+        }
+        for (helper, &fun) in &self.rotations {
+            match *helper {
+                Helper::Rotation { rotation, has_ring } => _ = meanings.insert(fun, Meaning::Rotation { rotation, has_ring }),
+                // An axiom defines each of these.
+                Helper::PhaseOf | Helper::Zero => {}
+            }
+        }
+        Record { sources: self.sources.clone(), meanings, facts: self.facts.clone() }
+    }
+}
+
+/// Adds the meaning of each of the symbols, which stand for the part of `of` at `path`.
+fn describe(symbols: &Symbols, of: Whole, path: &mut Vec<Selector>, meanings: &mut BTreeMap<Fun, Meaning>) {
+    let (own, inner): (Option<(Fun, Leaf)>, Vec<(Selector, &Symbols)>) = match symbols {
+        Symbols::Unit | Symbols::Nothing => (None, vec![]),
+        Symbols::Scalar(fun) | Symbols::Set(fun) => (Some((*fun, Leaf::Value)), vec![]),
+        Symbols::Optional(fun) => (Some((*fun, Leaf::OptionalNumber)), vec![]),
+        Symbols::Option(some, content) => (Some((*some, Leaf::IsSome)), vec![(Selector::Content, content)]),
+        Symbols::Tuple(items) => (None, items.iter().enumerate().map(|(k, item)| (Selector::Field(k), item)).collect()),
+        Symbols::Struct(_, fields) => (None, fields.iter().enumerate().map(|(k, (_, field))| (Selector::Field(k), field)).collect()),
+        Symbols::Enum(_, tag, variants) => {
+            let mut inner = vec![];
+            for (variant, fields) in variants.iter().enumerate() {
+                inner.extend(fields.iter().enumerate().map(|(field, symbols)| (Selector::VariantField { variant, field }, symbols)));
+            }
+            (Some((*tag, Leaf::Tag)), inner)
+        }
+    };
+    meanings.extend(own.map(|(fun, leaf)| (fun, Meaning::Part { of, path: path.clone(), leaf })));
+    for (selector, symbols) in inner {
+        path.push(selector);
+        describe(symbols, of, path, meanings);
+        path.pop();
+    }
+}
