@@ -273,6 +273,7 @@ struct Search<'a, 'b> {
 
 impl Search<'_, '_> {
     fn go(&mut self, chosen: &mut Vec<usize>, row: &[u32]) -> Result<(), Stuck> {
+        self.stepper.signals.poll()?;
         if self.budget == 0 && self.best.is_some() {
             return Ok(());
         }

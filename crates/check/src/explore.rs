@@ -3,11 +3,13 @@
 use crate::hash::States;
 use crate::joint::{Covered, Numbered, Trouble};
 use crate::judge::{Judge, Together};
+use crate::limits::Limit;
 use crate::step::{Stepper, StuckAt};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// What was reached from one first configuration.
 pub struct Explored {
@@ -35,6 +37,8 @@ pub struct Explored {
     pub admitted: u64,
     /// The first violation of each kind.
     pub found: Vec<Found>,
+    /// The specification functions that were evaluated on some state or step.
+    pub examined: BTreeSet<usize>,
 }
 
 /// A violation in an exploration.
@@ -59,20 +63,19 @@ pub enum Broken {
 
 /// What several explorations may take together.
 #[derive(Debug)]
-pub struct Budget<'a> {
+pub struct Budget {
     limit: u64,
     spent: AtomicU64,
-    late: &'a AtomicBool,
 }
 
-impl<'a> Budget<'a> {
-    /// So many successors, as long as it is not `late`.
-    pub fn new(limit: u64, late: &'a AtomicBool) -> Budget<'a> {
-        Budget { limit, spent: AtomicU64::new(0), late }
+impl Budget {
+    /// So many successors.
+    pub fn new(limit: u64) -> Budget {
+        Budget { limit, spent: AtomicU64::new(0) }
     }
     /// Whether it was not enough.
     pub fn overspent(&self) -> bool {
-        self.spent.load(Ordering::Relaxed) > self.limit || self.late.load(Ordering::Relaxed)
+        self.spent.load(Ordering::Relaxed) > self.limit
     }
     fn spend(&self, successors: u64) {
         self.spent.fetch_add(successors, Ordering::Relaxed);
@@ -93,7 +96,7 @@ pub struct Reach<'a> {
     /// Leave the invariants out.
     pub goals_only: bool,
     /// Successors, of this exploration and others.
-    pub budget: Option<&'a Budget<'a>>,
+    pub budget: Option<&'a Budget>,
 }
 
 /// Why an exploration did not end.
@@ -103,10 +106,30 @@ pub enum Halt {
     States(u64),
     /// A state with too many complete assignments.
     Assignments(u128),
+    /// A state with too many successors.
+    Successors,
+    /// A signal of the stepper was set.
+    Interrupted(Limit),
     /// A specification function is stuck.
     Spec(usize, Stuck),
     /// A function of the process is.
     Function(&'static str, Stuck),
+}
+
+impl Halt {
+    /// Fails if a signal of the stepper is set.
+    pub fn poll(stepper: &Stepper<'_>) -> Result<(), Halt> {
+        stepper.signals.limit().map_or(Ok(()), |limit| Err(Halt::Interrupted(limit)))
+    }
+
+    /// The stuck step, or the reason to halt if the step is too large.
+    pub fn unless_stuck(trouble: Trouble) -> Result<StuckAt, Halt> {
+        match trouble {
+            Trouble::Stuck(at) => Ok(at),
+            Trouble::TooLarge { assignments } => Err(Halt::Assignments(assignments)),
+            Trouble::Successors => Err(Halt::Successors),
+        }
+    }
 }
 
 /// Explores from `inputs`, under one rule for each round of the phase; `None` if the inputs violate an `#[initial]`.
@@ -118,20 +141,7 @@ pub fn explore(
     reach: Reach<'_>,
 ) -> Result<Option<Explored>, Halt> {
     let n = stepper.set.n;
-    let mut explored = Explored {
-        inputs: inputs.to_vec(),
-        firsts: vec![],
-        states: States::new(stepper.width()),
-        parents: vec![],
-        successors: 0,
-        generated: 0,
-        assignments: 0,
-        depth: 0,
-        dead_ends: vec![],
-        due: 0,
-        admitted: 0,
-        found: vec![],
-    };
+    let mut explored = Explored::new(inputs, stepper.width());
     let mut row = vec![0; stepper.width()];
     for (p, input) in Pid::all(n).zip(inputs) {
         let local = stepper.init(p, input).map_err(|why| Halt::Function("init", why))?;
@@ -154,14 +164,16 @@ pub fn explore(
     let wanted = |k: &SpecKind| *k == SpecKind::Property || (!reach.goals_only && matches!(k, SpecKind::Invariant(_)));
     let due: Vec<Together> = (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
     let steps: Vec<Vec<usize>> = (0..stepper.rounds).map(|k| judge.step_properties(k, !reach.goals_only)).collect();
-    let (mut next, mut depths) = (0, vec![0u32]);
+    let (mut next, mut depths, mut visited) = (0, vec![0u32], 0u64);
     while next < explored.states.len() {
+        Halt::poll(stepper)?;
         if explored.states.len() as u64 > reach.states || reach.budget.is_some_and(Budget::overspent) {
             return Err(Halt::States(explored.states.len() as u64));
         }
         row.copy_from_slice(explored.states.row(next));
         let (round, depth) = (stepper.round(&row), depths[next]);
         let due = &due[round % stepper.rounds];
+        visited |= 1 << (round % stepper.rounds);
         let fine = judge.all_hold(stepper, due, &row, &firsts).map_err(|(spec, why)| Halt::Spec(spec, why))?;
         for spec in due.specs.iter().filter(|_| !fine) {
             let known = explored.found.iter().any(|f| f.what == Broken::Spec(*spec));
@@ -189,6 +201,9 @@ pub fn explore(
         }
         next += 1;
     }
+    let of_states = due.iter().enumerate().filter(|(k, _)| visited >> k & 1 == 1).flat_map(|(_, due)| &due.specs);
+    let of_steps = steps.iter().enumerate().filter(|(k, _)| explored.admitted >> k & 1 == 1).flat_map(|(_, specs)| specs);
+    explored.examined = of_states.chain(of_steps).copied().collect();
     explored.depth = depths.iter().copied().max().unwrap_or(0) as usize;
     Ok(Some(explored))
 }
@@ -245,8 +260,8 @@ fn expand(
             explored.assignments = explored.assignments.saturating_add(covered.assignments);
             explored.successors = explored.successors.saturating_add(covered.products);
         }
-        Err(Trouble::TooLarge { assignments }) => return Err(Halt::Assignments(assignments)),
-        Err(Trouble::Stuck(StuckAt { process, why })) => {
+        Err(trouble) => {
+            let StuckAt { process, why } = Halt::unless_stuck(trouble)?;
             let what = Broken::Stuck(process, why);
             if !found.iter().any(|f| matches!(f.what, Broken::Stuck(..))) {
                 found.push(Found { what, state: number, step_to: None });
@@ -254,6 +269,7 @@ fn expand(
         }
     }
     for new in edges.chunks(row.len()) {
+        Halt::poll(stepper)?;
         let mut fine = true;
         for spec in steps {
             if found.iter().any(|f| f.what == Broken::Spec(*spec)) {
@@ -271,6 +287,24 @@ fn expand(
 }
 
 impl Explored {
+    fn new(inputs: &[Datum], width: usize) -> Explored {
+        Explored {
+            inputs: inputs.to_vec(),
+            firsts: vec![],
+            states: States::new(width),
+            parents: vec![],
+            successors: 0,
+            generated: 0,
+            assignments: 0,
+            depth: 0,
+            dead_ends: vec![],
+            due: 0,
+            admitted: 0,
+            found: vec![],
+            examined: BTreeSet::new(),
+        }
+    }
+
     /// The states from the first to `state`.
     pub fn path(&self, state: usize) -> Vec<Vec<u32>> {
         let mut path = vec![self.states.row(state).to_vec()];

@@ -14,8 +14,9 @@
 //! Section 2.
 
 use crate::error::CheckError;
+use crate::limits::{MAX_SUCCESSORS, too_many};
 use crate::text::Facts;
-use heardof_core::datum::Bounds;
+use heardof_core::datum::{Bounds, EnumerationError};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::Subject;
@@ -49,11 +50,11 @@ impl Fault {
 /// there is one choice.
 pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: &Bounds, apart: u64) -> Result<Vec<Fault>, CheckError> {
     let stuck = |why| CheckError::Stuck { function: "faults".into(), why };
-    let forgeries = || forgeries(machine.algorithm(), bounds);
+    let forgeries = |senders: usize| forgeries(machine.algorithm(), bounds, senders);
     let n = bounds.n;
     match machine.faults(parameters).map_err(stuck)? {
         Faults::Benign | Faults::Value { at_most: 0 } => Ok(vec![Fault::default()]),
-        Faults::Value { at_most } => Ok(vec![Fault { alter: at_most, byzantine: 0, forgeries: forgeries()? }]),
+        Faults::Value { at_most } => Ok(vec![Fault { alter: at_most.min(n), byzantine: 0, forgeries: forgeries(at_most.min(n))? }]),
         Faults::Byzantine { at_most } => {
             let told = if facts.asymmetric.is_some() { (1 << n) - 1 } else { apart };
             let free: Vec<usize> = (0..n).filter(|p| told >> p & 1 == 0).collect();
@@ -63,7 +64,7 @@ pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: 
                     let byzantine = free[free.len() - others..].iter().fold(named, |set, p| set | 1 << p);
                     // Of a system without a process that follows the text nothing is said.
                     if byzantine != 0 && byzantine.count_ones() < n as u32 {
-                        all.push(Fault { alter: 0, byzantine, forgeries: forgeries()? });
+                        all.push(Fault { alter: 0, byzantine, forgeries: forgeries(byzantine.count_ones() as usize)? });
                     }
                 }
             }
@@ -95,29 +96,32 @@ pub fn possible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<b
     Ok(true)
 }
 
-fn forgeries(a: &Algorithm, bounds: &Bounds) -> Result<Vec<Vec<Datum>>, CheckError> {
+/// The forgeries of each round, if the messages of so many `senders` may be forged at once.
+fn forgeries(a: &Algorithm, bounds: &Bounds, senders: usize) -> Result<Vec<Vec<Datum>>, CheckError> {
     let of = |round: &heardof_core::ir::Round| {
-        let values = size(&round.message, bounds);
-        if values > FORGERIES_LIMIT as u128 {
-            let what = format!("forged messages of round {} with n = {}", round.name, bounds.n);
-            let size = format!("{values} values of {}, and at most {FORGERIES_LIMIT} are enumerated", round.message);
-            return Err(CheckError::TooLarge { what, size, advice: "lower -n, --values or --phases".into() });
+        let what = || format!("forged messages of round {} with n = {}", round.name, bounds.n);
+        let values = match round.message.try_enumerate(bounds, FORGERIES_LIMIT) {
+            Ok(values) => values,
+            // Strings and maps are not forged; the other variants of such a message are.
+            Err(EnumerationError::Unsupported) if size(&round.message, bounds) <= FORGERIES_LIMIT as u128 => {
+                round.message.enumerate(bounds)
+            }
+            Err(error) => {
+                let count = if let EnumerationError::TooMany { count } = error { count } else { size(&round.message, bounds) };
+                return Err(too_many(what(), count, &format!("values of {}", round.message), FORGERIES_LIMIT));
+            }
+        };
+        match (values.len() as u128).saturating_pow(senders as u32) {
+            mailboxes if mailboxes > MAX_SUCCESSORS as u128 => Err(too_many(what(), mailboxes, "mailboxes", MAX_SUCCESSORS)),
+            _ => Ok(values),
         }
-        Ok(round.message.enumerate(bounds))
     };
     a.rounds.iter().map(of).collect()
 }
 
 /// How many values [`Sort::enumerate`] gives, without making them.
 pub fn size(sort: &Sort, bounds: &Bounds) -> u128 {
-    let all = |sorts: &mut dyn Iterator<Item = &Sort>| sorts.fold(1u128, |product, s| product.saturating_mul(size(s, bounds)));
-    match sort {
-        Sort::Tuple(sorts) => all(&mut sorts.iter()),
-        Sort::Option(s) => size(s, bounds).saturating_add(1),
-        Sort::Struct(_, fields) => all(&mut fields.iter().map(|(_, s)| s)),
-        Sort::Enum(_, variants) => variants.iter().fold(0, |sum, (_, fields)| sum.saturating_add(all(&mut fields.iter().map(|(_, s)| s)))),
-        flat => flat.enumerate(bounds).len() as u128,
-    }
+    sort.count(bounds)
 }
 
 /// What forged messages are drawn from, in words; `None` where there are none.

@@ -9,6 +9,7 @@
 //! {0, 1} all non-empty ones. The two are carried apart only because they leave different choices.
 
 use crate::hash::FastMap;
+use crate::limits::{self, MAX_SUCCESSORS, Signals};
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
 use crate::step::{Choice, Draws, Outcomes, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
@@ -57,6 +58,8 @@ pub enum Trouble {
         /// How many.
         assignments: u128,
     },
+    /// More than [`MAX_SUCCESSORS`] successors.
+    Successors,
 }
 
 impl From<StuckAt> for Trouble {
@@ -80,8 +83,12 @@ impl Stepper<'_> {
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
         let (s, ways) = self.situation(row, 0)?;
+        if ways > MAX_SUCCESSORS {
+            return Err(Trouble::Successors);
+        }
         let mut covered = self.successors_in(&s, row, firsts, rule, emit)?;
         for way in 1..ways {
+            self.signals.poll().map_err(at(Pid::new(0)))?;
             let (s, _) = self.situation(row, way)?;
             let more = self.successors_in(&s, row, firsts, rule, emit)?;
             covered.assignments = covered.assignments.max(more.assignments);
@@ -121,9 +128,12 @@ impl Stepper<'_> {
         }
         if rule.rule.is_local() && !with_kernel {
             let (seats, covered) = self.seats(s, row, rule, &view)?;
+            if covered.products > MAX_SUCCESSORS as u128 && count_multisets(&seats) > MAX_SUCCESSORS as u128 {
+                return Err(Trouble::Successors);
+            }
             if covered.assignments > 0 {
                 sorted.copy_from_slice(next);
-                multisets(&seats, 0, next, &mut |row| {
+                multisets(&seats, 0, next, self.signals, &mut |row| {
                     sorted[..n].copy_from_slice(&row[..n]);
                     sort_free(sorted, n, apart, false);
                     emit(row, sorted);
@@ -147,7 +157,7 @@ impl Stepper<'_> {
 
     /// Whether a rule admits that halted processes hear nothing. A condition on each process applies only to active ones; but a predicate
     /// may refer to a particular process, or to the whole system when no process is active.
-    fn admits_silence(&self, s: &Situation, rule: &Numbered, view: &Viewed<'_>) -> Result<bool, Trouble> {
+    pub(crate) fn admits_silence(&self, s: &Situation, rule: &Numbered, view: &Viewed<'_>) -> Result<bool, Trouble> {
         let following = ((1 << self.set.n) - 1) & !self.set.fault.byzantine;
         if s.active == following || (s.active != 0 && !rule.rule.names_one()) {
             return Ok(true);
@@ -211,7 +221,7 @@ impl Stepper<'_> {
 
     /// The same of these choices; where the rule admits that a process is stuck, it is [`STUCK`].
     #[expect(clippy::too_many_arguments, reason = "a situation with its choices, the rule, and where results go")]
-    fn related(
+    pub(crate) fn related(
         &mut self,
         s: &Situation,
         row: &[u32],
@@ -242,8 +252,8 @@ impl Stepper<'_> {
                 for (p, here) in active.iter().zip(&same) {
                     product.push(here.iter().flat_map(|c| &c.outcomes).map(|local| self.moved(row[*p], *local)));
                 }
-                product.each(0, &mut |row| emit(row, s.kernel));
-                same.iter().map(|c| c.len() as u128).product()
+                product.each(0, self.signals, &mut |row| emit(row, s.kernel));
+                same.iter().fold(1, |product: u128, c| product.saturating_mul(c.len() as u128))
             } else {
                 let same: Vec<Rc<Vec<Choice>>> = same.iter().map(|c| Rc::new(c.to_vec())).collect();
                 self.fold(s, row, active, &same, rule, view, emit)?
@@ -283,6 +293,10 @@ impl Stepper<'_> {
             }
             let mut next: FastMap<Chosen, u128> = FastMap::default();
             for (Chosen { outcomes, families, kernel, meet }, count) in front {
+                self.signals.poll().map_err(at(Pid::new(*p)))?;
+                if next.len() > MAX_SUCCESSORS {
+                    return Err(Trouble::Successors);
+                }
                 for (c, choice) in choices[k].iter().enumerate() {
                     if related && families[0] >> c & 1 == 0 {
                         continue;
@@ -298,7 +312,8 @@ impl Stepper<'_> {
                         let mut outcomes = outcomes.clone();
                         outcomes[*p] = self.moved(row[*p], *local);
                         let added = if number == 0 { count } else { 0 };
-                        *next.entry(Chosen { outcomes, families: families.clone(), kernel, meet }).or_insert(0) += added;
+                        let total = next.entry(Chosen { outcomes, families: families.clone(), kernel, meet }).or_insert(0);
+                        *total = total.saturating_add(added);
                     }
                 }
             }
@@ -382,16 +397,15 @@ impl Stepper<'_> {
     ) -> Result<u128, Trouble> {
         let n = self.set.n;
         let admitted = self.admitted_wholes(s, active, choices, rule, view)?;
+        let mut product = Product::new(active, &row[..n]);
         for number in admitted.iter() {
             let chosen = assignment(*number, n, active, choices);
             let kernel = active.iter().fold(s.kernel, |k, p| k & chosen[*p].map_or(0, |c| c.mask));
-            let mut rows = vec![row[..n].to_vec()];
+            product.clear();
             for p in active {
-                let locals = chosen[*p].map_or(&[][..], |c| &c.outcomes);
-                let procs: Vec<u32> = locals.iter().map(|l| self.moved(row[*p], *l)).collect();
-                rows = rows.into_iter().flat_map(|r| procs.iter().map(move |proc| with(&r, *p, *proc))).collect();
+                product.push(chosen[*p].iter().flat_map(|c| &c.outcomes).map(|local| self.moved(row[*p], *local)));
             }
-            rows.iter().for_each(|r| emit(r, kernel));
+            product.each(0, self.signals, &mut |row| emit(row, kernel));
         }
         Ok(admitted.len() as u128)
     }
@@ -406,7 +420,7 @@ impl Stepper<'_> {
         rule: &Numbered,
         view: &Viewed<'_>,
     ) -> Result<Rc<Vec<u32>>, Trouble> {
-        let size = choices.iter().map(|c| c.len() as u128).product::<u128>();
+        let size = choices.iter().fold(1, |product: u128, c| product.saturating_mul(c.len() as u128));
         if size > WHOLE_LIMIT {
             return Err(Trouble::TooLarge { assignments: size });
         }
@@ -421,6 +435,7 @@ impl Stepper<'_> {
         }
         let mut admitted = vec![];
         for number in 0..size as u32 {
+            self.signals.poll().map_err(at(Pid::new(0)))?;
             let chosen = assignment(number, self.set.n, active, choices);
             let masks = |q: usize| chosen[q].map_or((0, 0), |c| (c.mask, c.safe));
             let heard = view.heard(s, &masks, &|q| chosen[q].is_some_and(|c| c.coin == Some(true)), &self.set);
@@ -467,12 +482,6 @@ fn assignment<'c>(number: u32, n: usize, active: &[usize], choices: &'c [Rc<Vec<
     chosen
 }
 
-fn with(row: &[u32], p: usize, proc: u32) -> Vec<u32> {
-    let mut row = row.to_vec();
-    row[p] = proc;
-    row
-}
-
 fn ones(count: usize) -> u128 {
     if count >= 128 { u128::MAX } else { (1 << count) - 1 }
 }
@@ -499,12 +508,22 @@ struct Chosen {
 }
 
 /// Every way to give each process an outcome, where processes that follow another do not get one before the other's.
-fn multisets(seats: &[Seat], from: usize, row: &mut [u32], emit: &mut dyn FnMut(&[u32])) {
+fn multisets(seats: &[Seat], from: usize, row: &mut [u32], signals: Signals<'_>, emit: &mut dyn FnMut(&[u32])) {
     let Some((seat, later)) = seats.split_first() else { return emit(row) };
+    // The innermost loops are short, and too hot to poll in.
+    if later.len() > 1 && signals.stopped() {
+        return;
+    }
     for (k, proc) in seat.outcomes.procs.iter().enumerate().skip(if seat.follows { from } else { 0 }) {
         row[seat.process] = *proc;
-        multisets(later, k, row, emit);
+        multisets(later, k, row, signals, emit);
     }
+}
+
+/// How many rows [`multisets`] emits.
+fn count_multisets(seats: &[Seat]) -> u128 {
+    let groups = seats.chunk_by(|_, next| next.follows);
+    groups.fold(1, |count, group| limits::multisets(group[0].outcomes.procs.len(), group.len()).saturating_mul(count))
 }
 
 /// Every way to give each of some processes one of its outcomes; the buffers are used again and again.
@@ -534,11 +553,14 @@ impl<'a> Product<'a> {
         }
         self.ends.push(self.procs.len());
     }
-    fn each(&mut self, k: usize, emit: &mut dyn FnMut(&[u32])) {
+    fn each(&mut self, k: usize, signals: Signals<'_>, emit: &mut dyn FnMut(&[u32])) {
         let Some(p) = self.active.get(k) else { return emit(&self.row) };
+        if k + 2 < self.active.len() && signals.stopped() {
+            return;
+        }
         for at in k.checked_sub(1).map_or(0, |before| self.ends[before])..self.ends[k] {
             self.row[*p] = self.procs[at];
-            self.each(k + 1, emit);
+            self.each(k + 1, signals, emit);
         }
     }
 }
@@ -554,8 +576,8 @@ mod tests {
         let seats = [(0, &three, false), (1, &three, true), (2, &three, true), (3, &two, false)];
         let seats = seats.map(|(process, outcomes, follows)| Seat { process, outcomes: outcomes.clone(), follows });
         let mut rows = vec![];
-        multisets(&seats, 0, &mut [0; 4], &mut |row| rows.push(row.to_vec()));
-        assert_eq!(rows.len(), 20);
+        multisets(&seats, 0, &mut [0; 4], Signals::default(), &mut |row| rows.push(row.to_vec()));
+        assert_eq!((rows.len(), count_multisets(&seats)), (20, 20));
         assert!(rows.iter().all(|r| r[..3].is_sorted()));
     }
 
@@ -567,7 +589,7 @@ mod tests {
             product.push([1, 2, 1].into_iter());
             product.push([5, 6].into_iter());
             let mut rows = vec![];
-            product.each(0, &mut |row| rows.push(row.to_vec()));
+            product.each(0, Signals::default(), &mut |row| rows.push(row.to_vec()));
             assert_eq!(rows, [[1, 9, 5], [1, 9, 6], [2, 9, 5], [2, 9, 6]]);
         }
     }

@@ -1,6 +1,7 @@
 //! Explicit-state checking of Heard-Of algorithms for small n.
 //!
 //! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to check, and what is refused
+//! * [`requirement`]: the result for each marked function; [`limits`]: time, memory and the size of enumerations
 //! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its processes
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
@@ -23,20 +24,25 @@ pub mod induct;
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
+mod inputs;
 mod joint;
 mod judge;
+pub mod limits;
 mod live;
 pub mod mutants;
 pub mod options;
 mod predicate;
 mod quorums;
+pub mod requirement;
 pub mod run;
 pub mod sift;
 mod step;
 mod text;
 
 pub use counterexample::{Counterexample, Round};
-pub use induct::{InductionFigures, InductionReport, induction};
+pub use induct::{InductionFigures, InductionReport, assess_induction, induction};
+pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
-pub use run::{Figures, Progress, Report, Violation, check, check_reporting, check_until, least_room};
+pub use requirement::{Assessment, Requirement, Status};
+pub use run::{Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until, least_room};
 pub use sift::{Sifted, sift};

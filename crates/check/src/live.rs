@@ -3,26 +3,29 @@
 //! A good phase is one whose rounds satisfy every `#[safety]` predicate and the `#[liveness]` predicates that apply to them. From every
 //! reachable state at a phase boundary: a good phase leads from stage k − 1 to stage k (and through the waypoints of stage k); a stage,
 //! once reached, is stable under any phase; the last stage implies `#[termination]`. Independently of the ladder, consecutive good phases
-//! are run from *all* reachable states until every state has terminated; their number is the reported bound. If the algorithm depends on
-//! the phase number, no state repeats, so a fixed number of good phases has to suffice: see [`recurring`].
+//! are run from *all* reachable states until every state has terminated; their number is the reported bound. If states store the
+//! round number, none repeats, and a run that has not terminated at the last explored round is only a suspicion ([`Failure::certain`]).
 //!
 //! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes all estimates equal, another decides.
 
 mod cycle;
 mod halted;
-pub mod recurring;
 
 use crate::explore::{Explored, Halt};
 use crate::hash::States;
-use crate::joint::{Numbered, Trouble};
+use crate::joint::Numbered;
 use crate::judge::Judge;
+use crate::requirement::{Coverage, Reason};
 use crate::step::Stepper;
 use cycle::recurring;
-use heardof_core::ir::SpecKind;
+use heardof_core::ir::{Algorithm, SpecKind};
+use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
 pub struct Phases {
-    /// Good phases: `good[stage - 1][k]`.
+    /// The stage numbers that the specification mentions, in order. Other fields refer to a stage by its index in this list.
+    pub stages: Vec<usize>,
+    /// Good phases: `good[stage][k]`.
     pub good: Vec<Vec<Numbered>>,
     /// Any phase.
     pub any: Vec<Numbered>,
@@ -33,8 +36,10 @@ pub struct Phases {
 pub struct Liveness {
     /// The largest number of good phases in a row after which some run had not terminated, plus one.
     pub bound: usize,
-    /// Good phases that some state admits.
-    pub good_phases: u64,
+    /// The stages whose good phase some state admits.
+    pub admitted: BTreeSet<usize>,
+    /// What was evaluated, and what was left undecided.
+    pub(crate) coverage: Coverage,
     /// States at a phase boundary, not terminated, from which the predicates admit no phase at all: with and without a decision.
     pub blocked: [u64; 2],
     /// What failed.
@@ -51,6 +56,8 @@ pub struct Failure {
     pub rounds: Vec<Vec<u32>>,
     /// The stage whose good phase it was; `None` for an arbitrary phase.
     pub stage: Option<usize>,
+    /// Whether the failure stands however many phases are explored.
+    pub certain: bool,
 }
 
 /// What failed.
@@ -66,13 +73,28 @@ pub enum Failed {
     Never(usize),
     /// No good phase can come any more, as too many have halted, and this `#[termination]` does not hold.
     Left(usize),
+    /// `ready` blocks the next good round, and this `#[termination]` does not hold.
+    Blocked(usize),
 }
 
-impl Failed {
-    /// Whether a look at more phases may show that it is none.
-    pub fn may_pass(&self) -> bool {
-        matches!(self, Failed::Never(..) | Failed::Left(_))
-    }
+/// The functions with a `wanted` mark.
+pub fn marked(a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
+    (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).collect()
+}
+
+/// The progress predicates that hold at the end of the good phase of stage `number`. A stage without any is trivially true.
+pub fn at_end(a: &Algorithm, number: usize) -> Vec<usize> {
+    marked(a, |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.is_empty()))
+}
+
+/// The progress predicates that hold before round `k` of the good phase of stage `number`.
+fn waypoints(a: &Algorithm, number: usize, k: usize) -> Vec<usize> {
+    marked(a, |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.contains(&a.rounds[k].name)))
+}
+
+/// Whether stages of progress argue for termination.
+pub fn has_ladder(a: &Algorithm) -> bool {
+    a.specs.iter().any(|spec| matches!(&spec.kind, SpecKind::Progress { before, .. } if before.is_empty()))
 }
 
 /// How far to look.
@@ -84,6 +106,8 @@ pub struct Reach {
     pub patience: usize,
     /// At the stages as well.
     pub ladder: bool,
+    /// At `ready` as well.
+    pub ready: bool,
 }
 
 /// A set of rows after some rounds, each with the row before it.
@@ -102,47 +126,66 @@ impl Liveness {
         reach: Reach,
     ) -> Result<Liveness, Halt> {
         let mut live = Liveness::default();
-        let Reach { rounds, ladder, .. } = reach;
         let a = stepper.set.machine.algorithm();
-        let stages = phases.good.len();
-        let at_end = |stage: usize| {
-            let spec = move |k: &SpecKind| matches!(k, SpecKind::Progress { stage: s, before } if *s == stage && before.is_empty());
-            a.specs.iter().enumerate().filter(move |(_, s)| spec(&s.kind)).map(|(k, _)| k).collect::<Vec<_>>()
-        };
-        let terminations: Vec<usize> =
-            a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Termination).map(|(k, _)| k).collect();
+        let terminations = marked(a, |kind| *kind == SpecKind::Termination);
         let boundary: Vec<usize> =
             (0..explored.states.len()).filter(|k| stepper.round(explored.states.row(*k)).is_multiple_of(stepper.rounds)).collect();
-        let room = |stepper: &Stepper<'_>, row: &[u32]| !stepper.set.facts.uses_round || stepper.round(row) + stepper.rounds <= rounds;
-        let laddered = ladder && (1..=stages).any(|stage| !at_end(stage).is_empty());
-        for stage in 1..=stages {
-            if !laddered {
-                break;
-            }
-            let from = live.at_stage(stepper, judge, explored, &boundary, stage - 1, &at_end(stage - 1))?;
-            let here: Vec<usize> = from.into_iter().filter(|k| room(stepper, explored.states.row(*k))).collect();
-            live.climb(stepper, judge, &phases.good[stage - 1], explored, &here, Some(stage), &at_end(stage))?;
-            let reached = live.at_stage(stepper, judge, explored, &boundary, stage, &at_end(stage))?;
-            let here: Vec<usize> = reached.iter().copied().filter(|k| room(stepper, explored.states.row(*k))).collect();
-            live.climb(stepper, judge, &phases.any, explored, &here, None, &at_end(stage))?;
-            if stage == stages {
-                live.last_stage(stepper, judge, explored, &reached, &terminations)?;
-            }
+        if reach.ladder {
+            live.ladder(stepper, judge, phases, explored, &boundary, reach.rounds)?;
         }
         live.leads_to(stepper, judge, phases, explored, &boundary, &terminations, reach)?;
-        if !laddered && !stepper.set.facts.uses_round && live.failures.is_empty() && !phases.good.is_empty() {
+        let laddered = reach.ladder && has_ladder(a);
+        if !laddered && !stepper.set.facts.uses_round {
             live.goes_round(stepper, judge, phases, explored, &boundary, &terminations)?;
         }
         // If there was no stage to reach and no process to wait for, no good phase was run.
-        for state in boundary {
-            if live.good_phases > 0 || phases.good.is_empty() {
-                break;
-            }
-            if room(stepper, explored.states.row(state)) {
-                live.good_phases += halted::after_phase(stepper, &phases.good[0], explored, explored.states.row(state))?.len() as u64;
+        for (stage, rules) in phases.good.iter().enumerate() {
+            for row in boundary.iter().map(|state| explored.states.row(*state)) {
+                if live.admitted.contains(&stage) {
+                    break;
+                }
+                if has_room(stepper, row, reach.rounds) && halted::after_phase(stepper, rules, explored, row)?.len() > 0 {
+                    live.admitted.insert(stage);
+                }
             }
         }
         Ok(live)
+    }
+
+    /// Checks each stage of progress: a good phase reaches it, every phase keeps it, and the last one implies termination.
+    fn ladder(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        judge: &mut Judge<'_>,
+        phases: &Phases,
+        explored: &Explored,
+        boundary: &[usize],
+        rounds: usize,
+    ) -> Result<(), Halt> {
+        let a = stepper.set.machine.algorithm();
+        let has_progress = |number: usize| a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { stage, .. } if stage == number));
+        let with_room = |stepper: &Stepper<'_>, states: &[usize]| -> Vec<usize> {
+            states.iter().copied().filter(|k| has_room(stepper, explored.states.row(*k), rounds)).collect()
+        };
+        let mut reached = vec![];
+        for (stage, number) in phases.stages.iter().copied().enumerate().filter(|(_, number)| has_progress(*number)) {
+            let from = satisfying(stepper, judge, explored, boundary, &at_end(a, number.saturating_sub(1)))?;
+            let (from, end) = (with_room(stepper, &from), at_end(a, number));
+            self.climb(stepper, judge, phases, explored, &from, Some(stage), &end)?;
+            reached = satisfying(stepper, judge, explored, boundary, &end)?;
+            if !end.is_empty() {
+                let from = with_room(stepper, &reached);
+                self.climb(stepper, judge, phases, explored, &from, None, &end)?;
+            }
+        }
+        for spec in marked(a, |kind| *kind == SpecKind::Termination && has_ladder(a)) {
+            for state in reached.iter().copied() {
+                if !all_hold(stepper, judge, &[spec], explored.states.row(state), &explored.firsts)? {
+                    self.fail(Failure { what: Failed::Termination(spec), state, rounds: vec![], stage: None, certain: true });
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Looks for runs in which good phases come again and again, with others between them, and a termination never does.
@@ -156,6 +199,9 @@ impl Liveness {
         terminations: &[usize],
     ) -> Result<(), Halt> {
         for spec in terminations {
+            if self.failures.iter().any(|f| [Failed::Never(*spec), Failed::Left(*spec), Failed::Blocked(*spec)].contains(&f.what)) {
+                continue;
+            }
             let mut open = vec![];
             for state in boundary {
                 if !all_hold(stepper, judge, &[*spec], explored.states.row(*state), &explored.firsts)? {
@@ -163,7 +209,7 @@ impl Liveness {
                 }
             }
             if let Some(found) = recurring(stepper, phases, explored, &open)? {
-                self.fail(Failure { what: Failed::Never(*spec), state: found.state, rounds: found.rounds, stage: Some(1) });
+                self.fail(Failure { what: Failed::Never(*spec), state: found.state, rounds: found.rounds, stage: Some(0), certain: true });
             }
         }
         Ok(())
@@ -175,88 +221,78 @@ impl Liveness {
         }
     }
 
-    fn at_stage(
-        &self,
-        stepper: &mut Stepper<'_>,
-        judge: &mut Judge<'_>,
-        explored: &Explored,
-        boundary: &[usize],
-        stage: usize,
-        specs: &[usize],
-    ) -> Result<Vec<usize>, Halt> {
-        if stage == 0 {
-            return Ok(boundary.to_vec());
-        }
-        let mut there = vec![];
-        for k in boundary {
-            if all_hold(stepper, judge, specs, explored.states.row(*k), &explored.firsts)? {
-                there.push(*k);
-            }
-        }
-        Ok(there)
-    }
-
-    fn last_stage(
-        &mut self,
-        stepper: &mut Stepper<'_>,
-        judge: &mut Judge<'_>,
-        explored: &Explored,
-        reached: &[usize],
-        terminations: &[usize],
-    ) -> Result<(), Halt> {
-        for k in reached {
-            for spec in terminations {
-                if !all_hold(stepper, judge, &[*spec], explored.states.row(*k), &explored.firsts)? {
-                    self.fail(Failure { what: Failed::Termination(*spec), state: *k, rounds: vec![], stage: None });
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Runs one phase from `from`, checking waypoints on the way if it is a good one, and `end` at its end.
     #[expect(clippy::too_many_arguments, reason = "a phase, where it starts and what must hold at its end")]
     fn climb(
         &mut self,
         stepper: &mut Stepper<'_>,
         judge: &mut Judge<'_>,
-        rules: &[Numbered],
+        phases: &Phases,
         explored: &Explored,
         from: &[usize],
         stage: Option<usize>,
         end: &[usize],
     ) -> Result<(), Halt> {
         let a = stepper.set.machine.algorithm();
-        let mut layers = vec![];
+        let rules = stage.map_or(&phases.any, |stage| &phases.good[stage]);
         let mut first = States::new(stepper.width());
         from.iter().for_each(|k| {
             first.insert(explored.states.row(*k));
         });
-        layers.push(Layer { rows: first, parents: vec![] });
-        for (k, rule) in rules.iter().enumerate() {
-            let layer = layers.last().expect("the first layer was pushed");
-            let next = advance(stepper, &layer.rows, &explored.firsts, rule)?;
-            let last = k + 1 == rules.len();
-            let waypoint = |kind: &SpecKind| match kind {
-                SpecKind::Progress { stage: s, before } => stage == Some(*s) && !last && before.contains(&a.rounds[k + 1].name),
-                _ => false,
-            };
-            let due: Vec<usize> =
-                if last { end.to_vec() } else { a.specs.iter().enumerate().filter(|(_, s)| waypoint(&s.kind)).map(|(k, _)| k).collect() };
-            layers.push(next);
-            let rows = layers.last().map_or(0, |l| l.rows.len());
-            if last && stage.is_some() {
-                self.good_phases += rows as u64;
+        let mut layers = vec![Layer { rows: first, parents: vec![] }];
+        for k in 0..=rules.len() {
+            if k > 0 {
+                layers.push(advance(stepper, &layers[k - 1].rows, &explored.firsts, &rules[k - 1])?);
             }
-            for row in 0..rows {
+            let rows = &layers[k].rows;
+            let due = if k == rules.len() { end.to_vec() } else { stage.map_or(vec![], |stage| waypoints(a, phases.stages[stage], k)) };
+            if let (Some(stage), true) = (stage, rows.len() > 0) {
+                self.coverage.examined.extend(&due);
+                self.admitted.extend((k == rules.len()).then_some(stage));
+            }
+            for row in 0..rows.len() {
                 for spec in &due {
-                    let words = layers[k + 1].rows.row(row).to_vec();
-                    if !all_hold(stepper, judge, &[*spec], &words, &explored.firsts)? {
+                    if !all_hold(stepper, judge, &[*spec], rows.row(row), &explored.firsts)? {
                         let what = if stage.is_some() { Failed::Step(*spec) } else { Failed::Stable(*spec) };
                         let (start, rounds) = trace(&layers, row);
                         let state = explored.states.get(&start).unwrap_or(0);
-                        self.fail(Failure { what, state, rounds, stage });
+                        self.fail(Failure { what, state, rounds, stage, certain: true });
                     }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Records a failure for each termination that does not hold in a row of the last layer from which `ready` blocks the good round.
+    #[expect(clippy::too_many_arguments, reason = "a good round, the rows before it, and what is to come about")]
+    fn blocked_by_ready(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        judge: &mut Judge<'_>,
+        explored: &Explored,
+        layers: &[Layer],
+        rule: &Numbered,
+        stage: usize,
+        terminations: &[usize],
+    ) -> Result<(), Halt> {
+        let rows = &layers[layers.len() - 1].rows;
+        for k in 0..rows.len() {
+            match stepper.waiting(rows.row(k), &explored.firsts, rule) {
+                Ok(None) => {}
+                Ok(Some(_)) => {
+                    for spec in terminations {
+                        if !all_hold(stepper, judge, &[*spec], rows.row(k), &explored.firsts)? {
+                            let (start, rounds) = trace(layers, k);
+                            let state = explored.states.get(&start).unwrap_or(0);
+                            self.fail(Failure { what: Failed::Blocked(*spec), state, rounds, stage: Some(stage), certain: true });
+                        }
+                    }
+                }
+                Err(trouble) => {
+                    Halt::unless_stuck(trouble)?;
+                    terminations.iter().for_each(|spec| self.coverage.doubt(*spec, Reason::Ready));
+                    break;
                 }
             }
         }
@@ -273,11 +309,13 @@ impl Liveness {
         terminations: &[usize],
         waiting: &[usize],
     ) -> Result<(), Halt> {
-        let (mut untold, mut told) = (None, 0);
+        let uses_round = stepper.set.facts.uses_round;
+        // States in which no halted process passes on a decision, and whether more phases cannot help them.
+        let (mut untold, mut told) = (vec![], 0);
         for state in waiting {
             match halted::passed_on(stepper, explored.states.row(*state))? {
                 true => told += 1,
-                false => untold = untold.or(Some(*state)),
+                false => untold.push((*state, !uses_round)),
             }
         }
         for dead in &explored.dead_ends {
@@ -288,18 +326,19 @@ impl Liveness {
                 let nobody_halted = active.count_ones() == following;
                 self.blocked[usize::from(nobody_halted)] += 1;
                 if !nobody_halted && !halted::passed_on(stepper, &row)? {
-                    untold = untold.or(Some(*dead));
+                    untold.push((*dead, true));
                 }
             }
         }
         // Further on there may be phases for which enough are left.
-        if self.blocked[0] == 0 && !stepper.set.facts.uses_round {
+        if self.blocked[0] == 0 && !uses_round {
             self.blocked[0] = told;
         }
-        if let Some(state) = untold {
+        untold.sort_by_key(|(_, certain)| !certain);
+        for (state, certain) in untold {
             for spec in terminations {
                 if !all_hold(stepper, judge, &[*spec], explored.states.row(state), &explored.firsts)? {
-                    self.fail(Failure { what: Failed::Left(*spec), state, rounds: vec![], stage: None });
+                    self.fail(Failure { what: Failed::Left(*spec), state, rounds: vec![], stage: None, certain });
                 }
             }
         }
@@ -315,43 +354,47 @@ impl Liveness {
         explored: &Explored,
         boundary: &[usize],
         terminations: &[usize],
-        Reach { rounds, patience, .. }: Reach,
+        Reach { rounds, patience, ready, .. }: Reach,
     ) -> Result<(), Halt> {
         if terminations.is_empty() || phases.good.is_empty() {
             return Ok(());
         }
         let uses_round = stepper.set.facts.uses_round;
         let last = rounds + patience * stepper.rounds;
-        let room = |stepper: &Stepper<'_>, row: &[u32], last: usize| !uses_round || stepper.round(row) + stepper.rounds <= last;
+        self.coverage.examined.extend(terminations);
         let (mut left, mut open) = (States::new(stepper.width()), vec![]);
         for k in boundary {
             let row = explored.states.row(*k);
-            if room(stepper, row, rounds) && !all_hold(stepper, judge, terminations, row, &explored.firsts)? {
+            if has_room(stepper, row, rounds) && !all_hold(stepper, judge, terminations, row, &explored.firsts)? {
                 left.insert(row);
                 open.push(*k);
             }
         }
         let waiting = halted::left_waiting(stepper, judge, phases, explored, &open, terminations, last)?;
-        self.count_blocked(stepper, judge, explored, terminations, &waiting)?;
+        self.count_blocked(stepper, judge, explored, terminations, &waiting.states)?;
+        terminations.iter().filter(|_| waiting.gave_up).for_each(|spec| self.coverage.doubt(*spec, Reason::Bounded));
         // Without stages only the shrinking of the set bounds the number of phases.
         let stages = phases.good.len();
         while left.len() > 0 {
-            let rules = &phases.good[self.bound.min(stages - 1)];
+            let stage = self.bound.min(stages - 1);
             let mut layers = vec![Layer { rows: left, parents: vec![] }];
-            for rule in rules {
+            for rule in &phases.good[stage] {
+                if ready {
+                    self.blocked_by_ready(stepper, judge, explored, &layers, rule, stage, terminations)?;
+                }
                 let next = advance(stepper, &layers.last().expect("never empty").rows, &explored.firsts, rule)?;
                 layers.push(next);
             }
             self.bound += 1;
             let end = &layers.last().expect("never empty").rows;
-            self.good_phases += end.len() as u64;
+            self.admitted.extend((end.len() > 0).then_some(stage));
             let mut after = States::new(stepper.width());
             let mut witness = None;
             for k in 0..end.len() {
                 let row = end.row(k).to_vec();
                 if !all_hold(stepper, judge, terminations, &row, &explored.firsts)? {
                     witness = Some(k);
-                    if room(stepper, &row, rounds) {
+                    if has_room(stepper, &row, rounds) {
                         after.insert(&row);
                     }
                 }
@@ -372,12 +415,8 @@ impl Liveness {
                 for spec in terminations {
                     if !all_hold(stepper, judge, &[*spec], &row, &explored.firsts)? {
                         let state = explored.states.get(&start).unwrap_or(0);
-                        self.fail(Failure {
-                            what: Failed::Never(*spec),
-                            state,
-                            rounds: rounds.clone(),
-                            stage: Some(self.bound.min(stages)),
-                        });
+                        let (rounds, stage) = (rounds.clone(), Some(stage));
+                        self.fail(Failure { what: Failed::Never(*spec), state, rounds, stage, certain: !uses_round });
                     }
                 }
                 return Ok(());
@@ -403,14 +442,37 @@ fn advance(stepper: &mut Stepper<'_>, rows: &States, firsts: &[u32], rule: &Numb
 
 /// Calls `emit` with the rows one round after `row`; a row may come more than once.
 fn after(stepper: &mut Stepper<'_>, row: &[u32], firsts: &[u32], rule: &Numbered, emit: &mut dyn FnMut(&[u32])) -> Result<(), Halt> {
-    match stepper.successors(row, firsts, rule, &mut |_, canonical| emit(canonical)) {
-        Err(Trouble::TooLarge { assignments }) => Err(Halt::Assignments(assignments)),
+    if let Err(trouble) = stepper.successors(row, firsts, rule, &mut |_, canonical| emit(canonical)) {
         // A stuck step is found, and reported, by the exploration.
-        Ok(_) | Err(Trouble::Stuck(_)) => Ok(()),
+        Halt::unless_stuck(trouble)?;
     }
+    Halt::poll(stepper)
+}
+
+/// Whether a whole phase from `row` ends within `rounds`.
+fn has_room(stepper: &Stepper<'_>, row: &[u32], rounds: usize) -> bool {
+    !stepper.set.facts.uses_round || stepper.round(row) + stepper.rounds <= rounds
+}
+
+/// Those of `states` in which all `specs` hold.
+fn satisfying(
+    stepper: &mut Stepper<'_>,
+    judge: &mut Judge<'_>,
+    explored: &Explored,
+    states: &[usize],
+    specs: &[usize],
+) -> Result<Vec<usize>, Halt> {
+    let mut found = vec![];
+    for state in states {
+        if all_hold(stepper, judge, specs, explored.states.row(*state), &explored.firsts)? {
+            found.push(*state);
+        }
+    }
+    Ok(found)
 }
 
 fn all_hold(stepper: &mut Stepper<'_>, judge: &mut Judge<'_>, specs: &[usize], row: &[u32], firsts: &[u32]) -> Result<bool, Halt> {
+    Halt::poll(stepper)?;
     for spec in specs {
         if !judge.holds(stepper, *spec, row, firsts).map_err(|why| Halt::Spec(*spec, why))? {
             return Ok(false);

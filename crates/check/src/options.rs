@@ -4,6 +4,8 @@ pub use crate::error::CheckError;
 
 use crate::fault::possible;
 use crate::hash::FastMap;
+use crate::inputs::Inputs;
+use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -55,7 +57,8 @@ pub struct Options {
     pub reduce: bool,
     /// Look at liveness.
     pub liveness: bool,
-    /// Only at what is demanded: properties and termination, not at the invariants and the ladder that argue for them.
+    /// Check only properties and termination, not the invariants and stages that argue for them. This mode judges mutants: it ignores
+    /// `ready`, and termination that takes more phases than were explored counts as violated.
     pub goals_only: bool,
     /// Worker threads.
     pub threads: usize,
@@ -107,6 +110,8 @@ impl Options {
         for n in 1..=FIRST_FAULTY {
             let all = match parameters(machine, facts, self, n) {
                 Err(CheckError::NoParameters { .. }) => vec![],
+                // The check reports this size when it gets there.
+                Err(CheckError::TooLarge { .. }) => break,
                 other => other?,
             };
             for d in &all {
@@ -116,6 +121,23 @@ impl Options {
             }
         }
         Ok(None)
+    }
+    /// Refuses sizes that no check can reach, before any work is done.
+    pub(crate) fn validate(&self) -> Result<(), CheckError> {
+        if let Some(n) = self.n.clone().and_then(|mut sizes| sizes.find(|n| *n > MAX_N)) {
+            let size = format!("{n} processes have 2^{} heard-of assignments per round", (n as u128).pow(2));
+            return Err(CheckError::TooLarge { what: format!("n = {n}"), size, advice: format!("lower -n to at most {MAX_N}") });
+        }
+        if self.n.as_ref().is_some_and(|sizes| sizes.contains(&0)) {
+            return Err(CheckError::Unsupported { what: "a system has at least one process".into() });
+        }
+        match self.phases {
+            Some(phases) if phases > MAX_PHASES => {
+                let advice = format!("lower --phases to at most {MAX_PHASES}");
+                Err(CheckError::TooLarge { what: format!("{phases} phases"), size: "too many to explore".into(), advice })
+            }
+            _ => Ok(()),
+        }
     }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
@@ -140,13 +162,7 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
         }
     }
     let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
-    let mut all = a.parameters.enumerate(&bounds);
-    for (name, value) in &options.parameters {
-        // A fixed value may lie outside the bounds: put it in.
-        all = all.into_iter().filter_map(|d| d.with_field(name, value.clone())).collect();
-        all.sort();
-        all.dedup();
-    }
+    let all = parameter_values(&a.parameters, &bounds, &options.parameters)?;
     let mut kept = vec![];
     let mut classes: FastMap<(Vec<usize>, Datum), ()> = FastMap::default();
     for d in all {
@@ -164,6 +180,17 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
         }
     }
     if kept.is_empty() { Err(CheckError::NoParameters { n }) } else { Ok(kept) }
+}
+
+/// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie outside the bounds.
+pub fn parameter_values(sort: &Sort, bounds: &Bounds, fixed: &[(String, Datum)]) -> Result<Vec<Datum>, CheckError> {
+    let mut open = sort.clone();
+    if let Sort::Struct(_, fields) = &mut open {
+        // A fixed field is not enumerated, so it may have any sort.
+        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
+    }
+    let with_fixed = |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
+    Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?.into_iter().filter_map(with_fixed).collect())
 }
 
 fn class(machine: &dyn Machine, facts: &Facts, d: &Datum, n: usize, phases: usize) -> Result<(Vec<usize>, Datum), Stuck> {
@@ -194,42 +221,12 @@ fn class(machine: &dyn Machine, facts: &Facts, d: &Datum, n: usize, phases: usiz
 
 /// What the application may ask a process for; nothing where no process looks at that.
 pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
-    let all = if facts.asks { a.request.enumerate(bounds) } else { return Ok(vec![]) };
-    match all.len() {
-        0 => Err(CheckError::Unsupported { what: format!("requests of sort {} are not enumerated", a.request) }),
-        1..=MOST_REQUESTS => Ok(all),
-        size => Err(CheckError::TooLarge {
-            what: format!("requests with n = {}", bounds.n),
-            size: format!("{size} values of {}, and at most {MOST_REQUESTS} are enumerated", a.request),
-            advice: "lower -n or --values".into(),
-        }),
-    }
+    if facts.asks { limits::values("requests", &a.request, bounds, MOST_REQUESTS) } else { Ok(vec![]) }
 }
 
 /// Every input vector, up to renaming of the processes outside `apart`. Byzantine processes have no input: the first value stands for it.
 pub fn configurations(sort: &Sort, bounds: &Bounds, apart: u64, byzantine: u64) -> Result<Vec<Vec<Datum>>, CheckError> {
-    let values = sort.enumerate(bounds);
-    if values.is_empty() {
-        return Err(CheckError::Inputs { sort: sort.to_string() });
-    }
-    let free: Vec<usize> = (0..bounds.n).filter(|p| (apart | byzantine) >> p & 1 == 0).collect();
-    let mut all = vec![];
-    let mut current = vec![0; bounds.n];
-    vectors(&values, (&free, byzantine), 0, &mut current, &mut all);
-    Ok(all)
-}
-
-fn vectors(values: &[Datum], (free, byzantine): (&[usize], u64), p: usize, current: &mut Vec<usize>, all: &mut Vec<Vec<Datum>>) {
-    if p == current.len() {
-        all.push(current.iter().map(|k| values[*k].clone()).collect());
-        return;
-    }
-    let before = free.iter().position(|q| *q == p).filter(|k| *k > 0).map(|k| current[free[k - 1]]);
-    let end = if byzantine >> p & 1 == 1 { 1 } else { values.len() };
-    for k in before.unwrap_or(0)..end {
-        current[p] = k;
-        vectors(values, (free, byzantine), p + 1, current, all);
-    }
+    Ok(Inputs::new(sort, bounds, apart, byzantine)?.iter().collect())
 }
 
 #[cfg(test)]

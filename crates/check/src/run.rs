@@ -1,30 +1,31 @@
 //! `check`: all sizes, parameters and initial configurations, on any number of threads.
 
 mod assemble;
+mod batch;
+pub(crate) mod cases;
 mod glance;
-mod patience;
+mod period;
 mod shown;
+mod termination;
 
 use crate::counterexample::Counterexample;
-use crate::explore::{Budget, Halt, Reach, explore};
-use crate::fault::{Fault, faults};
+use crate::explore::{Budget, Halt};
+use crate::fault::drawn_from;
 use crate::joint::Numbered;
-use crate::judge::Judge;
-use crate::live::{self, Liveness, Phases};
-use crate::options::{CheckError, MAX_N, Options, configurations, parameters, requests};
+use crate::limits::{Cause, Incomplete, Interrupt, Limit, MAX_SUCCESSORS, Signals};
+use crate::live::Phases;
+use crate::options::{CheckError, Options};
 use crate::predicate::{Rule, Unsupported, of_round};
-use crate::step::{Setting, Stepper};
+use crate::requirement::{Assessment, Reason, is_liveness};
 use crate::text::Facts;
-use assemble::{assemble, smallest_of_each};
+use assemble::assemble;
+use batch::{Batch, Outcome};
+use cases::{admissible, cases};
 use glance::glance;
-use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid, Set};
-use shown::{show_failure, show_found};
-use std::sync::Mutex;
-use std::sync::PoisonError;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
 /// The figures of one size and one value of the parameters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -80,7 +81,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether nothing is violated.
+    /// Whether nothing is violated. A requirement may still be unknown or not covered: the notes name it, and [`assess`] returns it.
     pub fn holds(&self) -> bool {
         self.violations.is_empty()
     }
@@ -97,56 +98,42 @@ pub struct Progress {
     pub total: usize,
 }
 
-/// The input of each process, for every initial configuration.
-type Configurations = Vec<Vec<Datum>>;
-
-/// A system to explore.
-pub(crate) struct Size {
-    pub(crate) n: usize,
-    pub(crate) parameters: Datum,
-    pub(crate) phases: usize,
-    pub(crate) fault: Fault,
-    pub(crate) requests: Vec<Datum>,
+/// The caller's connection to a running check: callbacks, and an interrupt.
+#[derive(Clone, Copy)]
+pub struct Monitor<'a> {
+    pub(crate) progress: &'a (dyn Fn(Progress) + Sync),
+    on_violation: &'a dyn Fn(&Violation),
+    pub(crate) signals: Signals<'a>,
 }
 
-struct Task {
-    size: usize,
-    inputs: Vec<Datum>,
-}
-
-/// Every system within `options`, with its first configurations.
-pub(crate) fn cases(
-    machine: &dyn Machine,
-    facts: &Facts,
-    options: &Options,
-    relating: bool,
-) -> Result<Vec<(Size, Configurations)>, CheckError> {
-    let a = machine.algorithm();
-    let mut cases = vec![];
-    let sizes = options.sizes(machine, facts, relating)?;
-    let last = *sizes.end();
-    for n in sizes {
-        if n > MAX_N {
-            let size = format!("{n} processes have 2^{} heard-of assignments per round", n * n);
-            return Err(CheckError::TooLarge { what: format!("n = {n}"), size, advice: format!("lower -n to at most {MAX_N}") });
-        }
-        let phases = options.phases(a, n);
-        let all = match parameters(machine, facts, options, n) {
-            Err(CheckError::NoParameters { .. }) if options.n.is_none() => vec![],
-            other => other?,
-        };
-        for d in all {
-            let apart = facts.told_apart(machine, n, &d, 0, if facts.uses_round { phases } else { 1 });
-            let apart = apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
-            let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
-            let requests = requests(a, facts, &bounds)?;
-            for fault in faults(machine, facts, &d, &bounds, apart)? {
-                let all = configurations(&a.input, &bounds, apart, fault.byzantine)?;
-                cases.push((Size { n, parameters: d.clone(), phases, fault, requests: requests.clone() }, all));
-            }
-        }
+impl Default for Monitor<'_> {
+    fn default() -> Self {
+        Monitor { progress: &|_| {}, on_violation: &|_| {}, signals: Signals::default() }
     }
-    if cases.is_empty() { Err(CheckError::NoParameters { n: last }) } else { Ok(cases) }
+}
+
+impl std::fmt::Debug for Monitor<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Monitor").field("signals", &self.signals).finish_non_exhaustive()
+    }
+}
+
+impl<'a> Monitor<'a> {
+    /// Calls `progress` after every initial configuration.
+    #[must_use]
+    pub fn on_progress(self, progress: &'a (dyn Fn(Progress) + Sync)) -> Self {
+        Monitor { progress, ..self }
+    }
+    /// Calls `on_violation` with the violations of one number of processes before the next number begins.
+    #[must_use]
+    pub fn on_violation(self, on_violation: &'a dyn Fn(&Violation)) -> Self {
+        Monitor { on_violation, ..self }
+    }
+    /// Stops the check when `interrupt` is raised.
+    #[must_use]
+    pub fn interrupted_by(self, interrupt: &'a Interrupt) -> Self {
+        Monitor { signals: Signals { interrupt: Some(interrupt), ..self.signals }, ..self }
+    }
 }
 
 /// What the text says, with renaming switched off where that is asked for.
@@ -169,14 +156,23 @@ pub(crate) fn rules(a: &Algorithm, stage: Option<usize>, first_number: u32) -> R
     a.rounds.iter().enumerate().map(rule).collect()
 }
 
+/// The stage numbers that the specification mentions, in order. It has none if it has neither liveness predicates nor stages of progress.
+pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
+    let number = |kind: &SpecKind| match kind {
+        SpecKind::Progress { stage, .. } => Some(*stage),
+        SpecKind::Liveness { stage, .. } => *stage,
+        _ => None,
+    };
+    let numbers = crate::step::distinct(a.specs.iter().filter_map(|spec| number(&spec.kind)).collect());
+    let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
+    if numbers.is_empty() && has_predicate { vec![1] } else { numbers }
+}
+
 /// The rules of any phase and of the good phases of every stage.
 pub(crate) fn phases(a: &Algorithm) -> Result<Phases, CheckError> {
-    let live = a.specs.iter().any(|s| matches!(s.kind, SpecKind::Liveness { .. }));
-    let stages = a.specs.iter().filter_map(|s| if let SpecKind::Progress { stage, .. } = s.kind { Some(stage) } else { None }).max();
-    let rounds = a.rounds.len() as u32;
-    let stages = if live { stages.unwrap_or(1) } else { 0 };
-    let good = (1..=stages).map(|stage| rules(a, Some(stage), rounds * stage as u32)).collect::<Result<_, _>>()?;
-    Ok(Phases { good, any: rules(a, None, 0)? })
+    let stages = stages(a);
+    let good = stages.iter().zip(1..).map(|(stage, k)| rules(a, Some(*stage), k * a.rounds.len() as u32)).collect::<Result<_, _>>()?;
+    Ok(Phases { stages, good, any: rules(a, None, 0)? })
 }
 
 /// Checks `machine`; `progress` is called after every first configuration.
@@ -202,184 +198,207 @@ pub fn check_reporting(
     on_violation: &dyn Fn(&Violation),
     late: &AtomicBool,
 ) -> Result<Report, CheckError> {
+    let monitor = Monitor { progress, on_violation, signals: Signals { interrupt: None, late: Some(late) } };
+    let mut assessment = assess(machine, options, monitor)?;
+    for requirement in &assessment.requirements {
+        let reason = requirement.status.reason().filter(|reason| !reason.is_requested());
+        assessment.report.notes.extend(reason.map(|reason| format!("{}: {} ({reason})", requirement.status.word(), requirement.name)));
+    }
+    assessment.into_report()
+}
+
+/// Checks `machine` and returns a result for each of its marked functions. If a size exceeds a limit, the result is partial: see
+/// [`Assessment::incomplete`].
+///
+/// # Errors
+/// If the options are invalid, the algorithm is outside what the checker covers, or a specification function has no result.
+pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Assessment<Report>, CheckError> {
+    options.validate()?;
     let a = machine.algorithm();
-    let facts = facts(a, options);
-    let text = Interpreted::new(a.clone());
+    let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
     let relating = phases(a)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
-    let cases = cases(machine, &facts, options, relating)?;
-    let smallest = cases.first().map(|(size, _)| size.n);
-    let (mut sizes, mut outcomes, mut left_out, mut told) = (vec![], vec![], vec![], vec![]);
-    let mut cases = cases.into_iter().peekable();
-    while let Some((size, configurations)) = cases.next() {
-        let (start, n, parameters) = (sizes.len(), size.n, size.parameters.clone());
-        let mut tasks: Vec<Task> = configurations.into_iter().map(|inputs| Task { size: start, inputs }).collect();
-        sizes.push(size);
-        while let Some((size, configurations)) = cases.next_if(|(other, _)| other.n == n && other.parameters == parameters) {
-            tasks.extend(configurations.into_iter().map(|inputs| Task { size: sizes.len(), inputs }));
-            sizes.push(size);
-        }
-        // Where nothing of one number of processes could be looked at in time, that is so of the next as well.
-        if left_out.last().is_some_and(|(last, _)| *last < n && !sizes[..start].iter().any(|size: &Size| size.n >= *last)) {
-            left_out.push((n, parameters));
-            sizes.truncate(start);
-            continue;
-        }
-        let unasked = options.n.is_none() && Some(n) != smallest;
-        let budget = if unasked { Some(options.limit_unasked) } else { options.limit_asked }.map(|limit| Budget::new(limit, late));
-        let shared =
-            Shared { machine, text: &text, facts: &facts, options, sizes: &sizes, tasks: &tasks, budget: budget.as_ref(), depth: None };
-        let found = shared.run(progress);
-        let too_large = budget.is_some() && matches!(found, Err(CheckError::TooLarge { .. }));
-        if too_large || budget.is_some_and(|budget| budget.overspent()) {
-            sizes.truncate(start);
-            left_out.push((n, parameters));
-        } else {
-            outcomes.extend(found?);
-        }
-        if options.hurry && outcomes.iter().any(|outcome: &Outcome| !outcome.violations.is_empty()) {
-            break;
-        }
-        if cases.peek().is_some_and(|(next, _)| next.n > n) {
-            let mut found = smallest_of_each(outcomes.iter().flat_map(|outcome| &outcome.violations).cloned().collect());
-            found.retain(|violation| !told.contains(violation));
-            found.iter().for_each(on_violation);
-            told.extend(found);
-        }
-    }
-    let fine = outcomes.iter().all(|outcome| outcome.violations.is_empty());
-    let most = sizes.iter().map(|size| size.n).max().unwrap_or(0);
-    let glanced = if fine && options.n.is_none() { glance(machine, &text, &facts, options, most) } else { None };
-    let mut report = assemble(a, &facts, &sizes, outcomes);
-    if let Some((n, found)) = glanced {
-        report.violations = smallest_of_each(report.violations.into_iter().chain(found).collect());
-        report.notes.push(format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size"));
-    }
-    report.notes.extend(left_out.chunk_by(|(n, _), (next, _)| n == next).map(|those| {
-        let (n, parameters) = &those[0];
-        let with = match (parameters, those.len() - 1) {
-            (Datum::Unit, _) => String::new(),
-            (_, 0) => format!(" and {parameters}"),
-            (_, others) => format!(" and {parameters}, and with {others} other parameters"),
-        };
-        format!("left out, because it takes long: n = {n}{with}; check it with `-n {n}`")
-    }));
-    Ok(report)
+    let signals = Signals { late: None, ..monitor.signals };
+    let batch = Batch { machine, text: &text, facts: &facts, options, budget: None, signals, depth: None, unfoldable: false };
+    let mut sweep = Sweep::default();
+    sweep.run(batch, monitor, options.sizes(machine, &facts, relating)?)?;
+    let Sweep { rows, mut violations, left_out, incomplete, forged } = sweep;
+    let ended_early = options.hurry && !violations.is_empty();
+    let largest = rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
+    let glanced = if violations.is_empty() && options.n.is_none() && incomplete.is_none() { glance(batch, largest) } else { None };
+    let glanced = glanced.map(|(n, found)| {
+        violations.extend(found);
+        format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size")
+    });
+    let (mut report, mut coverage) = assemble(a, &facts, &rows, violations, forged, options);
+    report.notes.extend(glanced);
+    report.notes.extend(left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)));
+    coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
+    coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
+    let skipped = |kind: &SpecKind| match kind {
+        _ if is_liveness(kind) && !options.liveness => Some(Reason::LivenessOff),
+        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. } if options.goals_only => Some(Reason::GoalsOnly),
+        SpecKind::Termination if stages(a).is_empty() => Some(Reason::NoLivenessPredicate),
+        _ => None,
+    };
+    // A vacuous specification is blamed on a list of predicates.
+    let violated = |name: &str| report.violations.iter().any(|violation| violation.property.split(", ").any(|blamed| blamed == name));
+    let requirements = coverage.requirements(a, violated, skipped);
+    Ok(Assessment { report, requirements, incomplete })
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of the text leave least room; and that size.
 pub fn least_room(machine: &dyn Machine, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
-    let (a, options) = (machine.algorithm(), Options::default());
-    glance(machine, &Interpreted::new(a.clone()), &facts(a, &options), &options, looked_at)
+    let (a, options) = (machine.algorithm(), &Options::default());
+    let (facts, text) = (&facts(a, options), &Interpreted::new(a.clone()));
+    glance(Batch { machine, text, facts, options, budget: None, signals: Signals::default(), depth: None, unfoldable: false }, looked_at)
 }
 
-struct Shared<'a> {
-    machine: &'a dyn Machine,
-    text: &'a Interpreted,
-    facts: &'a Facts,
-    options: &'a Options,
-    sizes: &'a [Size],
-    tasks: &'a [Task],
-    budget: Option<&'a Budget<'a>>,
-    /// Rounds to explore at most, whatever the text tells apart.
-    depth: Option<u32>,
-}
-
-struct Outcome {
-    size: usize,
-    figures: Figures,
-    good_phases_seen: u64,
-    /// The rounds of the phase that are due in some state, and those that are admitted in some, as masks.
-    due: u64,
-    admitted: u64,
+/// The results of the sizes so far, from the smallest upwards.
+#[derive(Default)]
+struct Sweep {
+    /// One for each number of processes and value of the parameters that was finished.
+    rows: Vec<Outcome>,
+    /// Includes those of rows that were not finished.
     violations: Vec<Violation>,
+    left_out: Vec<LeftOut>,
+    incomplete: Option<Incomplete>,
+    /// The note on forged messages.
+    forged: Option<String>,
 }
 
-/// What one thread remembers as long as it stays with one size.
-struct Worker<'a> {
-    stepper: Stepper<'a>,
-    judge: Judge<'a>,
-    phases: Phases,
+/// A row that was not finished, and whose absence does not end the check.
+pub(crate) struct LeftOut {
+    pub(crate) n: usize,
+    /// `Datum::Unit` stands for all parameters.
+    pub(crate) parameters: Datum,
+    pub(crate) cause: Cause,
 }
 
-impl Shared<'_> {
-    fn run(&self, progress: &(dyn Fn(Progress) + Sync)) -> Result<Vec<Outcome>, CheckError> {
-        let (done, stop) = (Mutex::new(0), AtomicBool::new(false));
-        let tasks = self.tasks.iter().take_while(|_| !stop.load(Ordering::Relaxed));
-        let work = |kept: &mut Option<_>, task: &Task| -> Result<Option<Outcome>, CheckError> {
-            let size = &self.sizes[task.size];
-            let (worker, fresh) = match kept {
-                Some((of, worker)) if *of == task.size => (worker, false),
-                _ => (&mut kept.insert((task.size, self.worker(size)?)).1, true),
+impl LeftOut {
+    /// The note for this row and `others` more with the same number of processes.
+    pub(crate) fn note(&self, others: usize) -> String {
+        let LeftOut { n, parameters, cause } = self;
+        let with = match (parameters, others) {
+            (Datum::Unit, _) => String::new(),
+            (_, 0) => format!(" and {parameters}"),
+            (_, others) => format!(" and {parameters}, and with {others} other parameters"),
+        };
+        match cause {
+            Cause::Budget | Cause::Limit(Limit::Time) => format!("left out, because it takes long: n = {n}{with}; check it with `-n {n}`"),
+            Cause::Limit(limit) => format!("left out, because the {limit} was reached: n = {n}{with}"),
+            Cause::TooLarge(error) => format!("left out, because it is too large: n = {n}{with} ({error})"),
+        }
+    }
+}
+
+impl Sweep {
+    fn run(&mut self, batch: Batch<'_>, monitor: Monitor<'_>, sizes: std::ops::RangeInclusive<usize>) -> Result<(), CheckError> {
+        let Batch { machine, facts, options, .. } = batch;
+        // A requested size without parameters is a mistake of the caller, who learns of it before any work is done.
+        for n in sizes.clone().filter(|_| options.n.is_some() && sizes.start() < sizes.end()) {
+            if let Err(error @ CheckError::NoParameters { .. }) = admissible(machine, facts, options, n) {
+                return Err(error);
+            }
+        }
+        let (mut smallest, mut told) = (None, vec![]);
+        for n in sizes.clone() {
+            let all = match admissible(machine, facts, options, n) {
+                Ok(all) if all.is_empty() => continue,
+                Err(error) if !matches!(error, CheckError::TooLarge { .. }) => return Err(error),
+                other => other,
             };
-            let Some(outcome) = self.one(task, worker, fresh)? else { return Ok(None) };
-            stop.fetch_or(self.options.hurry && !outcome.violations.is_empty(), Ordering::Relaxed);
-            let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
-            *done += 1;
-            progress(Progress { n: size.n, done: *done, total: self.tasks.len() });
-            Ok(Some(outcome))
-        };
-        Ok(heardof_parallel::map(self.options.threads, tasks, || Ok(None), work)?.into_iter().flatten().collect())
+            let asked = options.n.is_some() || n == *smallest.get_or_insert(n);
+            for violation in self.violations.iter().filter(|violation| !told.contains(*violation)) {
+                (monitor.on_violation)(violation);
+            }
+            told.clone_from(&self.violations);
+            // Where nothing of one number of processes could be finished, that is so of the next as well.
+            let hopeless = self.left_out.last().filter(|last| self.rows.iter().all(|row| row.figures.n < last.n));
+            let hopeless = hopeless.map(|last| last.cause.clone());
+            match all {
+                Err(error) => self.give_up(LeftOut { n, parameters: Datum::Unit, cause: Cause::TooLarge(error) }, asked, options),
+                Ok(all) => {
+                    for parameters in all {
+                        let cause = match &hopeless {
+                            Some(cause) => Some(cause.clone()),
+                            None => self.row(batch, monitor, n, &parameters, asked)?,
+                        };
+                        if let Some(cause) = cause {
+                            self.give_up(LeftOut { n, parameters, cause }, asked, options);
+                        }
+                        if self.is_over(options) {
+                            break;
+                        }
+                    }
+                }
+            }
+            if self.is_over(options) {
+                break;
+            }
+        }
+        let nothing = self.rows.is_empty() && self.left_out.is_empty() && self.incomplete.is_none();
+        if nothing { Err(CheckError::NoParameters { n: *sizes.end() }) } else { Ok(()) }
     }
 
-    fn worker<'b>(&'b self, size: &'b Size) -> Result<Worker<'b>, CheckError> {
-        let Size { n, parameters, phases: explored, fault, requests } = size;
-        let (machine, a) = (self.machine, self.text.text());
-        let set = Setting { machine, text: self.text, facts: self.facts, n: *n, parameters, phases: *explored, fault, requests };
-        Ok(Worker { stepper: Stepper::new(set), judge: Judge::new(a), phases: phases(a)? })
+    /// Explores one row. Returns the cause if it could not be finished.
+    fn row(
+        &mut self,
+        batch: Batch<'_>,
+        monitor: Monitor<'_>,
+        n: usize,
+        parameters: &Datum,
+        asked: bool,
+    ) -> Result<Option<Cause>, CheckError> {
+        let Batch { machine, facts, options, .. } = batch;
+        let budget = if asked { options.limit_asked } else { Some(options.limit_unasked) }.map(Budget::new);
+        let signals = if budget.is_some() { monitor.signals } else { batch.signals };
+        if let Some(limit) = signals.limit() {
+            return Ok(Some(Cause::Limit(limit)));
+        }
+        let cases = match cases(machine, facts, options, n, parameters) {
+            Err(error @ CheckError::TooLarge { .. }) => return Ok(Some(Cause::TooLarge(error))),
+            other => other?,
+        };
+        let unfoldable = self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
+        let (mut row, result) = Batch { budget: budget.as_ref(), signals, unfoldable, ..batch }.run(&cases, monitor.progress);
+        self.violations = smallest_of_each(self.violations.drain(..).chain(row.violations.drain(..)).collect());
+        match (result, signals.limit()) {
+            (Err(_), Some(limit)) => Ok(Some(Cause::Limit(limit))),
+            (Ok(()) | Err(CheckError::TooLarge { .. }), _) if budget.as_ref().is_some_and(Budget::overspent) => Ok(Some(Cause::Budget)),
+            (Err(error @ CheckError::TooLarge { .. }), None) => Ok(Some(Cause::TooLarge(error))),
+            (Err(error), None) => Err(error),
+            (Ok(()), _) => {
+                self.forged = cases.iter().rev().find_map(|case| drawn_from(machine.algorithm(), &case.size.fault)).or(self.forged.take());
+                self.rows.push(row);
+                Ok(None)
+            }
+        }
     }
 
-    /// One first configuration. States are visited in an order that depends on what the worker saw before; which run is shown must not:
-    /// one that is not `fresh` leaves what is violated to one that is.
-    fn one(&self, task: &Task, worker: &mut Worker<'_>, fresh: bool) -> Result<Option<Outcome>, CheckError> {
-        let Worker { stepper, judge, phases } = worker;
-        let a = self.machine.algorithm();
-        let size = &self.sizes[task.size];
-        let again = || self.one(task, &mut self.worker(size)?, true);
-        let rounds = size.phases * a.rounds.len();
-        let Options { limit_states, hurry, goals_only, .. } = *self.options;
-        let reach = Reach { rounds, depth: self.depth, states: limit_states, hurry, goals_only, budget: self.budget };
-        let halted = |halt: Halt| too_large(a, size.n, halt);
-        let Some(explored) = explore(stepper, judge, &phases.any, &task.inputs, reach).map_err(halted)? else { return Ok(None) };
-        if !fresh && !explored.found.is_empty() {
-            return again();
+    fn give_up(&mut self, row: LeftOut, asked: bool, options: &Options) {
+        // With a budget for requested sizes the caller expects them to be left out, not refused.
+        let has_budget = options.limit_asked.is_some();
+        if asked && self.incomplete.is_none() {
+            let cause = if has_budget && matches!(row.cause, Cause::TooLarge(_)) { Cause::Budget } else { row.cause.clone() };
+            self.incomplete = Some(Incomplete { n: row.n, cause });
         }
-        let mut violations = vec![];
-        for found in &explored.found {
-            violations.push(show_found(a, stepper, phases, &explored, found)?);
+        if !asked || has_budget {
+            self.left_out.push(row);
         }
-        let mut figures = Figures {
-            n: size.n,
-            parameters: size.parameters.clone(),
-            configurations: 1,
-            states: explored.states.len() as u64,
-            successors: explored.successors,
-            generated: explored.generated,
-            assignments: explored.assignments,
-            depth: explored.depth,
-            rounds: self.facts.uses_round.then_some(rounds),
-            good_phases: None,
-            blocked: 0,
-            dead_ends: 0,
-        };
-        let mut good_phases_seen = 0;
-        if self.options.liveness && !phases.good.is_empty() && violations.is_empty() {
-            let reach = live::Reach { rounds, patience: 0, ladder: !goals_only };
-            let mut live = Liveness::of(stepper, judge, phases, &explored, reach).map_err(halted)?;
-            if !fresh && !live.failures.is_empty() {
-                return again();
-            }
-            let shown = live.failures.iter().map(|failure| show_failure(a, stepper, phases, &explored, failure));
-            violations = shown.collect::<Result<_, _>>()?;
-            // A mutant that needs more phases than were explored is noticed, and there are many mutants.
-            if self.facts.uses_round && !goals_only {
-                self.confirm(size, &task.inputs, &mut live, &mut violations)?;
-            }
-            (figures.good_phases, good_phases_seen) = (Some(live.bound), live.good_phases);
-            [figures.blocked, figures.dead_ends] = live.blocked;
-        }
-        let (due, admitted) = (explored.due, explored.admitted);
-        Ok(Some(Outcome { size: task.size, figures, good_phases_seen, due, admitted, violations }))
     }
+
+    fn is_over(&self, options: &Options) -> bool {
+        self.incomplete.is_some() && options.limit_asked.is_none() || options.hurry && !self.violations.is_empty()
+    }
+}
+
+/// The smallest violation of each property, the smallest first.
+fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation> {
+    let size = |v: &Violation| (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped());
+    violations.sort_by(|x, y| x.property.cmp(&y.property).then(x.kind.cmp(y.kind)).then(size(x).cmp(&size(y))));
+    violations.dedup_by(|later, earlier| later.property == earlier.property && later.kind == earlier.kind);
+    violations.sort_by_key(size);
+    violations
 }
 
 pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
@@ -394,6 +413,12 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
             let advice = "lower -n, or write the predicate over one or two processes".into();
             CheckError::TooLarge { what, size: format!("{count} heard-of assignments for a single state"), advice }
         }
+        Halt::Successors => CheckError::TooLarge {
+            what,
+            size: format!("more than {MAX_SUCCESSORS} successors of a single state"),
+            advice: "lower -n or --values".into(),
+        },
+        Halt::Interrupted(limit) => CheckError::TooLarge { what, size: format!("the {limit} was reached"), advice: "raise it".into() },
         Halt::Spec(spec, why) => CheckError::Stuck { function: a.specs[spec].name.clone(), why },
         Halt::Function(function, why) => CheckError::Stuck { function: function.into(), why },
     }

@@ -6,7 +6,8 @@
 use crate::explore::{Broken, Reach, explore};
 use crate::judge::Judge;
 use crate::options::{CheckError, Options};
-use crate::run::{Size, cases, facts, rules, too_large};
+use crate::run::cases::{Case, Size, admissible, cases};
+use crate::run::{facts, rules, too_large};
 use crate::step::{Setting, Stepper};
 use heardof_core::machine::{Interpreted, Machine};
 use std::collections::BTreeSet;
@@ -25,12 +26,22 @@ pub struct Sifted {
 /// # Errors
 /// Where the algorithm is outside of what the checker covers, or too large for the limits of `options`.
 pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckError> {
+    options.validate()?;
     let a = machine.algorithm();
     let facts = facts(a, options);
     let text = Interpreted::new(a.clone());
     let rules = rules(text.text(), None, 0)?;
     let mut sifted = Sifted::default();
-    for (Size { n, parameters, phases, fault, requests }, configurations) in cases(machine, &facts, options, true)? {
+    let (sizes, mut all) = (options.sizes(machine, &facts, true)?, vec![]);
+    for n in sizes.clone() {
+        for parameters in admissible(machine, &facts, options, n)? {
+            all.extend(cases(machine, &facts, options, n, &parameters)?);
+        }
+    }
+    if all.is_empty() {
+        return Err(CheckError::NoParameters { n: *sizes.end() });
+    }
+    for Case { size: Size { n, parameters, phases, fault, requests }, inputs } in all {
         let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, requests: &requests };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(text.text());
@@ -42,7 +53,7 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
             goals_only: false,
             budget: None,
         };
-        for inputs in configurations {
+        for inputs in inputs.iter() {
             let explored = explore(&mut stepper, &mut judge, &rules, &inputs, reach).map_err(|halt| too_large(a, n, halt))?;
             let Some(explored) = explored else { continue };
             sifted.states += explored.states.len() as u64;

@@ -14,16 +14,19 @@
 mod draw;
 mod forged;
 mod outcomes;
+mod ready;
 mod situation;
 
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
+pub use ready::Waiting;
 pub use situation::{Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
 use crate::fault::Fault;
 use crate::hash::{FastMap, Interner};
+use crate::limits::Signals;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::text::Facts;
@@ -70,6 +73,10 @@ pub struct Stepper<'m> {
     pub set: Setting<'m>,
     /// The rounds of a phase.
     pub rounds: usize,
+    /// If the round number is not stored: the phases after which it starts again from zero.
+    pub period: usize,
+    /// What stops a step that takes long.
+    pub(crate) signals: Signals<'m>,
     /// Local states.
     pub locals: Interner<Datum>,
     /// Messages.
@@ -84,6 +91,7 @@ pub struct Stepper<'m> {
     by_situation: FastMap<(u64, u64), Rc<Outcomes>>,
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
     admitted: FastMap<[u64; 7], bool>,
+    waiting: ready::Cache,
     apart: Vec<Option<u64>>,
     coordinators: FastMap<usize, Pid>,
 }
@@ -97,6 +105,8 @@ impl<'m> Stepper<'m> {
         Stepper {
             set,
             rounds,
+            period: 1,
+            signals: Signals::default(),
             locals: Interner::default(),
             messages: Interner::default(),
             forgeries: vec![],
@@ -108,6 +118,7 @@ impl<'m> Stepper<'m> {
             by_situation: FastMap::default(),
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
+            waiting: ready::Cache::default(),
             apart: vec![],
             coordinators: FastMap::default(),
         }
@@ -144,7 +155,7 @@ impl<'m> Stepper<'m> {
 
     /// The round after `round`.
     pub fn next_round(&self, round: usize) -> usize {
-        if self.set.facts.uses_round { round + 1 } else { (round + 1) % self.rounds }
+        if self.set.facts.uses_round { round + 1 } else { (round + 1) % (self.rounds * self.period) }
     }
 
     /// The processes that may not be renamed from `round` on.

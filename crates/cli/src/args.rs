@@ -106,7 +106,8 @@ pub struct Explain {
     after_help = "Examples:\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
     heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\n\
     A check covers only the sizes that it reports: it is not a proof.\n\n\
-    Exit codes: 0 holds for these n; 1 violated, and the violation is shown; 2 usage or environment"
+    Exit codes: 0 holds for these n; 1 violated, and the violation is shown; 2 usage or environment; \
+    3 a requirement is unknown or not covered, or a limit was reached"
 )]
 pub struct Check {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
@@ -142,9 +143,13 @@ pub struct Check {
     /// Interprets the algorithm instead of running the compiled functions: slower, with the same verdict
     #[arg(long)]
     pub interpret: bool,
-    /// Time for each algorithm without -n; the remaining sizes are skipped and reported
-    #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME", conflicts_with = "n")]
-    pub time_limit: Duration,
+    /// Time for each algorithm; the sizes that were finished by then are reported [default: 60s; no limit with -n]
+    #[arg(long, visible_alias = "timeout", value_parser = parse::duration, value_name = "TIME")]
+    pub time_limit: Option<Duration>,
+    /// Memory of the process, such as `500MB` or `8GB`; the sizes that were finished within it are reported
+    /// [default: half of the machine's memory, and at most a quarter of the address space]
+    #[arg(long, value_parser = parse::bytes, value_name = "SIZE")]
+    pub memory_limit: Option<u64>,
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
@@ -280,7 +285,8 @@ pub struct Certify {
     heardof simulate otr_half --seeds 50 --html run.html\n\n\
     Every run is replayed in the lock-step model on the heard-of sets that the processes recorded: each state has to match the model,\n\
     and the properties have to hold. At the end the faults stop, and every process that can decide has to decide.\n\n\
-    Exit codes: 0 no run fails; 1 a run fails, and the smallest failing run found is shown; 2 usage or environment"
+    Exit codes: 0 no run fails; 1 a run fails, and the smallest failing run found is shown; 2 usage or environment; \
+    3 no run completed a round"
 )]
 pub struct Simulate {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input

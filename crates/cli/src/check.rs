@@ -1,20 +1,30 @@
 //! `check`: figures as a table, violations as runs that a person can follow.
 
+mod requirements;
+mod watchdog;
+
 use crate::args;
 use crate::page::story::Story;
 use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
-use heardof_check::{CheckError, Counterexample, Options, Report, Values, Violation, induction};
+use heardof_check::options::parameter_values;
+use heardof_check::{Assessment, CheckError, Counterexample, Monitor, Options, Report, Values, Violation, assess, assess_induction};
 use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use heardof_core::{Bounds, Datum, Pid, Sort};
 use serde_json::{Value, json};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
+use watchdog::Limits;
+
+/// The time for one algorithm if neither `-n` nor `--time-limit` is given.
+const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
+
+/// The most worker threads. The operating system refuses to start an arbitrary number.
+const MAX_THREADS: usize = 256;
 
 /// What the checker refuses, with what the user can do about it.
 fn refused(entry: &Entry, args: &args::Check, error: CheckError) -> Failure {
@@ -26,17 +36,20 @@ fn refused(entry: &Entry, args: &args::Check, error: CheckError) -> Failure {
 
 /// No parameters, or not those given, satisfy the constraint with n processes.
 pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
+    let fixed = parameters(&*entry.machine, given).unwrap_or_default();
     let given: Vec<String> = given.iter().map(|p| format!(" --param {p}")).collect();
     let a = entry.machine.algorithm();
+    if let Err(error) = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, &fixed) {
+        return Failure::usage(format!("{} -n {n}{}: {error}; fix some with --param", entry.name, given.concat()));
+    }
     Failure::usage(format!("{} -n {n}{}: expected parameters with {}", entry.name, given.concat(), constraint(a)))
 }
 
-/// The parameters that n processes may have, with those given.
+/// The parameters that n processes may have, with those given. There are none if the others cannot be enumerated.
 pub fn admissible<'a>(machine: &'a dyn Machine, n: usize, given: &'a [(String, Datum)]) -> impl Iterator<Item = Datum> + 'a {
     let a = machine.algorithm();
-    let all = a.parameters.enumerate(&Bounds { n, values: n, phases: 1, nat: n });
-    let with_given = |d: Datum| given.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
-    all.into_iter().filter_map(with_given).filter(move |d| {
+    let all = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, given).unwrap_or_default();
+    all.into_iter().filter(move |d| {
         let mut resilience = a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Resilience);
         resilience.all(|(k, _)| machine.holds(k, Subject::Size(n, d)) == Ok(true))
     })
@@ -64,7 +77,7 @@ pub fn parameters(machine: &dyn Machine, given: &[String]) -> Result<Vec<(String
 
 /// So many threads as cores, unless told otherwise.
 pub fn threads(given: Option<usize>) -> usize {
-    given.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
+    given.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)).min(MAX_THREADS)
 }
 
 fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
@@ -83,21 +96,9 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
     })
 }
 
-/// Does it; after so long it is told that it is late.
-fn within<T>(limit: Duration, work: &dyn Fn(&AtomicBool) -> T) -> T {
-    let late = AtomicBool::new(false);
-    std::thread::scope(|scope| {
-        let (done, is_done) = mpsc::channel::<()>();
-        let flag = &late;
-        scope.spawn(move || {
-            // It ends when `done` is dropped.
-            let is_over = is_done.recv_timeout(limit) == Err(RecvTimeoutError::Timeout);
-            flag.store(is_over, Ordering::Relaxed);
-        });
-        let result = work(&late);
-        drop(done);
-        result
-    })
+fn limits(args: &args::Check) -> Limits {
+    let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_TIME_LIMIT));
+    Limits { time, memory: args.memory_limit.or_else(watchdog::default_memory_limit) }
 }
 
 /// How long a violation waits for the rest of a check, so that a short one is a table with its violations below.
@@ -161,6 +162,9 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
              set `overflow-checks = true` in [profile.release] of Cargo.toml, or give --interpret",
         ));
     }
+    if args.memory_limit.is_some() && watchdog::resident_bytes().is_none() {
+        return Err(Failure::usage("--memory-limit: this operating system does not report the memory of a process through /proc"));
+    }
     let (mut verdict, mut results, mut page) = (Verdict::Holds, vec![], Page::new(&format!("{} check", program())));
     for entry in entries {
         if let Some(why) = entry.missing_text() {
@@ -200,26 +204,31 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
     let (report, shown, waiting) = showing(&show, &|found| {
         // The receiver lasts as long as the check.
         let send = |violation: &Violation| _ = found.send(violation.clone());
-        within(args.time_limit, &|late| heardof_check::check_reporting(machine, &options, &news, &send, late))
+        limits(args).enforce(|interrupt| {
+            assess(machine, &options, Monitor::default().on_progress(&news).on_violation(&send).interrupted_by(interrupt))
+        })
     });
     bar.finish_and_clear();
     if report.is_err() {
         // What smaller sizes have shown is true all the same.
         waiting.iter().for_each(show);
     }
-    let report = report.map_err(|e| refused(entry, args, e))?;
+    let assessment = report.map_err(|e| refused(entry, args, e))?;
+    let report = &assessment.report;
     let (seconds, cpu) = (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
-    let verdict = Verdict::of(report.holds());
+    let verdict = requirements::verdict(&assessment, &report.violations);
     if !args.json {
-        print_report(entry, args, &report, &shown, seconds, cpu);
+        print_report(entry, args, &assessment, &shown, seconds, cpu);
     }
     if args.pictures.any() {
-        let holds = format!("holds, checked for {}", sizes(&report));
-        draw(page, entry, machine, args, &report.violations, &holds, &figures_text(&report))?;
+        let figures = figures_text(report) + &requirements::text(&assessment);
+        draw(page, entry, machine, args, &report.violations, (verdict, &summary(verdict, report)), &figures)?;
     }
     let violations: Vec<Value> =
         report.violations.iter().map(|v| violation_json(entry, v, &command(entry.argument(), args, v.run.n))).collect();
-    Ok((verdict, report_json(entry, &report, verdict, seconds, cpu, violations)))
+    let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
+    requirements::add_json(&mut result, entry, &assessment);
+    Ok((verdict, result))
 }
 
 fn report_json(entry: &Entry, report: &Report, verdict: Verdict, seconds: f64, cpu: Option<f64>, violations: Vec<Value>) -> Value {
@@ -247,7 +256,7 @@ fn draw(
     machine: &dyn Machine,
     args: &args::Check,
     violations: &[Violation],
-    holds: &str,
+    (verdict, summary): (Verdict, &str),
     figures: &str,
 ) -> Result<(), Failure> {
     let a = machine.algorithm();
@@ -265,15 +274,22 @@ fn draw(
         });
     }
     if violations.is_empty() {
-        page.verdict(&a.name, holds, true, figures);
+        page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);
     }
     Ok(())
 }
 
-/// `n = 1..5`
-fn sizes(report: &Report) -> String {
-    let sizes = || report.figures.iter().map(|f| f.n);
-    format!("n = {}..{}", sizes().min().unwrap_or(0), sizes().max().unwrap_or(0))
+/// `holds, checked for n = 1..5`
+fn summary(verdict: Verdict, report: &Report) -> String {
+    let said = match verdict {
+        Verdict::Holds => "holds",
+        Verdict::Violated => "VIOLATED",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    match (report.figures.first(), report.figures.last()) {
+        (Some(first), Some(last)) => format!("{said}, checked for n = {}..{}", first.n, last.n),
+        _ => format!("{said}, no size was finished"),
+    }
 }
 
 fn figures_text(report: &Report) -> String {
@@ -289,28 +305,39 @@ fn figures_text(report: &Report) -> String {
 }
 
 /// The report, without the runs that were `shown` before.
-fn print_report(entry: &Entry, args: &args::Check, report: &Report, shown: &[Violation], seconds: f64, cpu: Option<f64>) {
+fn print_report(entry: &Entry, args: &args::Check, assessment: &Assessment<Report>, shown: &[Violation], seconds: f64, cpu: Option<f64>) {
+    let report = &assessment.report;
     println!("{}", entry.heading());
-    print!("{}", figures_text(report));
+    if !report.figures.is_empty() {
+        print!("{}", figures_text(report));
+    }
     report.notes.iter().for_each(|note| println!("note: {note}"));
     let successors: u128 = report.figures.iter().fold(0, |sum, f| sum.saturating_add(f.successors));
     let rate = cpu.filter(|c| *c > 0.0).map(|c| format!(", {} successors per second and core", grouped((successors as f64 / c) as u128)));
     for violation in report.violations.iter().filter(|violation| !shown.contains(violation)) {
         print_violation(entry, violation, &command(entry.argument(), args, violation.run.n));
     }
-    let said = if report.holds() { "holds" } else { "VIOLATED" };
-    println!("{said}, checked for {} ({seconds:.2} s{})\n", sizes(report), rate.unwrap_or_default());
+    print!("{}", requirements::text(assessment));
+    let summary = summary(requirements::verdict(assessment, &report.violations), report);
+    println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
 }
 
 fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let bar = spinner(args.json);
     let start = now();
-    let progress = |done, total| bar.set_message(format!("{}: {done} of {total} parts", entry.name));
-    let report = induction(&*entry.machine, &options, &progress).map_err(|e| refused(entry, args, e))?;
+    let progress = |p: heardof_check::Progress| bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total));
+    let monitor = Monitor::default().on_progress(&progress);
+    let assessment = limits(args).enforce(|interrupt| assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt)));
     bar.finish_and_clear();
-    let seconds = start.elapsed().as_secs_f64();
-    let verdict = Verdict::of(report.violations.is_empty());
+    let assessment = assessment.map_err(|e| refused(entry, args, e))?;
+    let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
+    let verdict = requirements::verdict(&assessment, &report.violations);
+    let summary = match verdict {
+        Verdict::Holds => "inductive within these bounds",
+        Verdict::Violated => "NOT INDUCTIVE",
+        Verdict::Undecided => "UNDECIDED",
+    };
     let figures: Vec<Value> = report
         .figures
         .iter()
@@ -321,7 +348,15 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         report.figures.iter().map(|f| vec![f.n.to_string(), grouped(f.states.into()), grouped(f.successors), grouped(f.assignments)]),
     );
     if args.pictures.any() {
-        draw(page, entry, &*entry.machine, args, &report.violations, "inductive within these bounds", &table(&rows))?;
+        draw(
+            page,
+            entry,
+            &*entry.machine,
+            args,
+            &report.violations,
+            (verdict, summary),
+            &(table(&rows) + &requirements::text(&assessment)),
+        )?;
     }
     if !args.json {
         println!("{}: every state that satisfies the invariants, reachable or not, through each round", entry.name);
@@ -330,13 +365,14 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         for violation in &report.violations {
             print_violation(entry, violation, &command(entry.argument(), args, violation.run.n));
         }
-        println!("{} ({seconds:.2} s)\n", if verdict == Verdict::Holds { "inductive within these bounds" } else { "NOT INDUCTIVE" });
+        println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
     }
     let violations: Vec<Value> =
         report.violations.iter().map(|v| violation_json(entry, v, &command(entry.argument(), args, v.run.n))).collect();
-    let result = json!({
+    let mut result = json!({
         "algorithm": entry.name, "verdict": verdict.word(), "seconds": seconds, "figures": figures, "violations": violations, "notes": report.notes,
     });
+    requirements::add_json(&mut result, entry, &assessment);
     Ok((verdict, result))
 }
 

@@ -8,10 +8,11 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::run::assumed;
 use crate::show::{grouped, json, now, program, spinner, table};
-use crate::typed::Campaign;
+use crate::typed::{Campaign, VALUES};
 use crate::{Failure, Verdict};
 use drawn::Album;
-use heardof_core::MAX_PROCESSES;
+use heardof_core::{Bounds, MAX_PROCESSES};
+use heardof_sim::campaign::MAX_CHOICES;
 use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
 use sizes::OfSize;
@@ -26,6 +27,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
         return Err(Failure::usage(why));
     }
     let swarm = swarm(args)?;
+    entries.iter().try_for_each(|entry| enumerable(entry, &swarm))?;
     if let Some(seed) = args.seed {
         return one(&entries, args, &swarm, seed);
     }
@@ -58,7 +60,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
         let n = sizes_again(args, &tally);
         album.add(entry, &campaign, &tally, smallest.as_ref(), &|seed| reproduce(entry, args, &n, swarm.slots, seed))?;
         bar.finish_and_clear();
-        let one = Verdict::of(tally.failed_runs == 0);
+        let one = verdict_of(tally.failed_runs > 0, tally.process_rounds);
         verdict = verdict.and(one);
         total += tally.process_rounds;
         runs += tally.runs;
@@ -76,11 +78,35 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     if args.json {
         println!("{}", json(verdict, seconds, json!({ "algorithms": results })));
     } else if entries.len() > 1 {
-        let said = if verdict == Verdict::Holds { "no run fails" } else { "RUNS FAIL" };
+        let said = match verdict {
+            Verdict::Holds => "no run fails",
+            Verdict::Violated => "RUNS FAIL",
+            Verdict::Undecided => "UNDECIDED",
+        };
         let (each, total) = (grouped((total / runs.max(1)).into()), grouped(total.into()));
         println!("{} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)", entries.len());
     }
     Ok(verdict)
+}
+
+/// The last line of a simulation that replayed nothing.
+const NO_ROUND: &str = "UNDECIDED: no process completed a round, so nothing was tested";
+
+/// Runs in which no process completed a round are no evidence.
+fn verdict_of(failed: bool, process_rounds: u64) -> Verdict {
+    if !failed && process_rounds == 0 { Verdict::Undecided } else { Verdict::of(!failed) }
+}
+
+/// Refuses an algorithm whose inputs or parameters are too many to draw from.
+fn enumerable(entry: &Entry, swarm: &Swarm) -> Result<(), Failure> {
+    let a = entry.machine.algorithm();
+    for (n, (role, sort)) in swarm.sizes.iter().flat_map(|n| [(*n, ("inputs", &a.input)), (*n, ("parameters", &a.parameters))]) {
+        if sort.count(&Bounds { n, values: VALUES, phases: 1, nat: n }) > MAX_CHOICES {
+            let advice = "lower -n, or use a smaller type";
+            return Err(Failure::usage(format!("{}: {role} with n = {n}: more than {MAX_CHOICES} values of {sort}; {advice}", entry.name)));
+        }
+    }
+    Ok(())
 }
 
 fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
@@ -140,19 +166,19 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
         let begun = now();
         if args.all && args.pictures.any() {
             let swarm = Swarm { allowed: vec![], ..of_entry(swarm, entry) };
-            let campaign = Campaign { swarm, seeds: seed..seed + 1, threads: 1, going: &|_| true };
+            let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
             let judged = entry.typed.simulate_one(seed, &campaign)?;
             album.one(entry, &campaign, &judged, &|seed| {
                 format!("{} simulate {} --seed {seed} --faults none", program(), entry.argument())
             })?;
         }
-        let campaign = Campaign { swarm: of_entry(swarm, entry), seeds: seed..seed + 1, threads: 1, going: &|_| true };
+        let campaign = Campaign { swarm: of_entry(swarm, entry), seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
         let judged = entry.typed.simulate_one(seed, &campaign)?;
         let seconds = begun.elapsed().as_secs_f64();
-        let one = Verdict::of(judged.failures.is_empty());
+        let rounds: u64 = judged.outcome.findings.iter().map(|f| f.process_rounds).sum();
+        let one = verdict_of(!judged.failures.is_empty(), rounds);
         verdict = verdict.and(one);
         album.one(entry, &campaign, &judged, &|seed| reproduce(entry, args, &sizes_again(args, &Tally::default()), swarm.slots, seed))?;
-        let rounds: u64 = judged.outcome.findings.iter().map(|f| f.process_rounds).sum();
         if args.json {
             results.push(
                 json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
@@ -173,7 +199,12 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
         judged.failures.iter().for_each(|failure| println!("{}: {}", failure.what.name().to_uppercase(), failure.says));
-        println!("{} ({seconds:.2} s)", if judged.failures.is_empty() { "an execution of the model" } else { "FAILS" });
+        let said = match one {
+            Verdict::Holds => "an execution of the model",
+            Verdict::Violated => "FAILS",
+            Verdict::Undecided => NO_ROUND,
+        };
+        println!("{said} ({seconds:.2} s)");
     }
     album.write(args.json)?;
     if args.json {
@@ -217,7 +248,11 @@ fn print(entry: &Entry, tally: &Tally, swarm: &Swarm, seconds: f64, threads: usi
         grouped(tally.bounded.into())
     );
     let failed: Vec<String> = tally.failed.iter().map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into()))).collect();
-    let failed = if failed.is_empty() { "no run fails".into() } else { format!("{} RUNS FAIL: {}", tally.failed_runs, failed.join(", ")) };
+    let failed = match verdict_of(tally.failed_runs > 0, tally.process_rounds) {
+        Verdict::Holds => "no run fails".into(),
+        Verdict::Violated => format!("{} RUNS FAIL: {}", tally.failed_runs, failed.join(", ")),
+        Verdict::Undecided => NO_ROUND.into(),
+    };
     println!("{failed} ({seconds:.2} s)\n");
 }
 

@@ -57,7 +57,7 @@ pub struct Campaign<'a> {
 }
 
 /// How many values a word has of which inputs and parameters are drawn.
-const VALUES: usize = 3;
+pub(crate) const VALUES: usize = 3;
 
 impl<P: Described> Of<P> {
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.

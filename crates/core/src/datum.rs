@@ -3,6 +3,7 @@
 use crate::{Phase, Pid};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 /// The sort of a value: a Rust type as the logic sees it.
@@ -239,52 +240,142 @@ impl Sort {
             }
     }
     /// Every value of this sort within `bounds`, in order. Strings, maps and sets of more than [`LARGEST_POWER_SET`] things are not
-    /// enumerated: an empty list.
+    /// enumerated: an empty list, so `Option<String>` yields only `None`. The list has no size limit: for the sort of a user's
+    /// algorithm, call [`Sort::count`] first or use [`Sort::try_enumerate`].
     pub fn enumerate(&self, bounds: &Bounds) -> Vec<Datum> {
+        Enumeration { bounds, set_elements: 1..=LARGEST_POWER_SET as u128 }.values(self)
+    }
+    /// The length of [`Sort::enumerate`], computed without enumerating. It saturates at `u128::MAX`.
+    pub fn count(&self, bounds: &Bounds) -> u128 {
+        Enumeration { bounds, set_elements: 1..=LARGEST_POWER_SET as u128 }.count(self)
+    }
+    /// Every value of this sort within `bounds`, in order. No value is left out, and sets may have any number of elements.
+    ///
+    /// # Errors
+    /// If the sort contains a string or a map, or has more than `limit` values. Nothing is allocated in these cases.
+    pub fn try_enumerate(&self, bounds: &Bounds, limit: usize) -> Result<Vec<Datum>, EnumerationError> {
+        if self.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..))) {
+            return Err(EnumerationError::Unsupported);
+        }
+        let enumeration = Enumeration { bounds, set_elements: 0..=u128::MAX };
+        match enumeration.count(self) {
+            count if count > limit as u128 => Err(EnumerationError::TooMany { count }),
+            _ => Ok(enumeration.values(self)),
+        }
+    }
+}
+
+/// Why [`Sort::try_enumerate`] has no result.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum EnumerationError {
+    /// The sort contains a string or a map.
+    Unsupported,
+    /// The sort has more values than the limit.
+    TooMany {
+        /// The number of values; `u128::MAX` stands for any larger number.
+        count: u128,
+    },
+}
+
+impl fmt::Display for EnumerationError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            EnumerationError::Unsupported => f.write_str("strings and maps are not enumerated"),
+            EnumerationError::TooMany { count } => write!(f, "{count} values are too many to enumerate"),
+        }
+    }
+}
+
+impl std::error::Error for EnumerationError {}
+
+/// Counts and lists the values of sorts.
+struct Enumeration<'a> {
+    bounds: &'a Bounds,
+    /// A set sort has values only if the number of its possible elements is in this range.
+    set_elements: RangeInclusive<u128>,
+}
+
+impl Enumeration<'_> {
+    /// The numbers of a word that are within the bounds: from zero, or around zero if the word is signed.
+    fn numbers(&self, word: &Sort) -> Range<i128> {
+        let Some(range) = word.range() else { return 0..0 };
+        let count = self.bounds.values as i128;
+        let least = if *range.start() < 0 { -(count / 2) } else { 0 };
+        least.max(*range.start())..(least + count).min(*range.end() + 1)
+    }
+
+    fn count(&self, sort: &Sort) -> u128 {
+        match sort {
+            Sort::Unit => 1,
+            Sort::Bool => 2,
+            Sort::Nat => self.bounds.nat as u128 + 1,
+            Sort::Word(_) => self.numbers(sort).end.abs_diff(self.numbers(sort).start),
+            Sort::Pid => self.bounds.n as u128,
+            Sort::Phase => self.bounds.phases as u128,
+            Sort::Tuple(sorts) => self.count_rows(sorts.iter()),
+            Sort::Option(inner) => self.count(inner).saturating_add(1),
+            Sort::Struct(_, fields) => self.count_rows(sorts_of(fields)),
+            Sort::Enum(_, variants) => variants.iter().fold(0, |sum, (_, fields)| self.count_rows(sorts_of(fields)).saturating_add(sum)),
+            Sort::Set(element) => match self.count(element) {
+                elements if !self.set_elements.contains(&elements) => 0,
+                elements => u32::try_from(elements).ok().and_then(|shift| 1u128.checked_shl(shift)).unwrap_or(u128::MAX),
+            },
+            Sort::Text | Sort::Map(..) => 0,
+        }
+    }
+
+    fn count_rows<'s>(&self, sorts: impl Iterator<Item = &'s Sort>) -> u128 {
+        sorts.fold(1, |product, sort| self.count(sort).saturating_mul(product))
+    }
+
+    /// Every choice of one value for each sort.
+    fn rows<'s>(&self, sorts: impl Iterator<Item = &'s Sort> + Clone) -> Vec<Vec<Datum>> {
+        // If one sort has no values, the others may be of any size.
+        if self.count_rows(sorts.clone()) == 0 { vec![] } else { product(sorts.map(|sort| self.values(sort))) }
+    }
+
+    fn values(&self, sort: &Sort) -> Vec<Datum> {
+        let bounds = self.bounds;
+        match sort {
             Sort::Unit => vec![Datum::Unit],
             Sort::Bool => vec![Datum::Bool(false), Datum::Bool(true)],
-            Sort::Nat => (0..=bounds.nat).map(|k| Datum::Nat(k as u64)).collect(),
-            Sort::Word(_) => {
-                let signed = self.range().is_some_and(|range| *range.start() < 0);
-                let (count, least) = (bounds.values as i128, if signed { -(bounds.values as i128 / 2) } else { 0 });
-                (least..least + count).map_while(|k| self.number(k)).collect()
-            }
+            Sort::Nat => (0..=bounds.nat).map(Datum::nat).collect(),
+            Sort::Word(_) => self.numbers(sort).filter_map(|k| sort.number(k)).collect(),
             Sort::Pid => Pid::all(bounds.n).map(Datum::Pid).collect(),
             Sort::Phase => (0..bounds.phases).map(|k| Datum::Phase(Phase::new(k))).collect(),
-            Sort::Tuple(sorts) => product(sorts.iter().map(|s| s.enumerate(bounds))).into_iter().map(Datum::tuple).collect(),
-            Sort::Option(s) => std::iter::once(Datum::NONE).chain(s.enumerate(bounds).into_iter().map(Datum::some)).collect(),
+            Sort::Tuple(sorts) => self.rows(sorts.iter()).into_iter().map(Datum::tuple).collect(),
+            Sort::Option(inner) => std::iter::once(Datum::NONE).chain(self.values(inner).into_iter().map(Datum::some)).collect(),
             Sort::Struct(name, fields) => {
                 let names = leak_names(fields);
-                product(fields.iter().map(|(_, s)| s.enumerate(bounds)))
-                    .into_iter()
-                    .map(|values| Datum::Struct(name, names, Arc::new(values)))
-                    .collect()
+                self.rows(sorts_of(fields)).into_iter().map(|values| Datum::Struct(name, names, Arc::new(values))).collect()
             }
             Sort::Enum(_, variants) => {
-                let one = |(k, (name, fields)): (usize, &Variant)| {
+                let mut all = vec![];
+                for (k, (name, fields)) in variants.iter().enumerate() {
                     let names = leak_names(fields);
-                    product(fields.iter().map(|(_, s)| s.enumerate(bounds)))
-                        .into_iter()
-                        .map(|values| Datum::Variant(k as u32, name, names, Arc::new(values)))
-                        .collect::<Vec<_>>()
-                };
-                variants.iter().enumerate().flat_map(one).collect()
+                    all.extend(
+                        self.rows(sorts_of(fields)).into_iter().map(|values| Datum::Variant(k as u32, name, names, Arc::new(values))),
+                    );
+                }
+                all
             }
-            Sort::Set(s) => {
-                let elements = s.enumerate(bounds);
+            Sort::Set(element) => {
+                let count = self.count(sort);
+                let elements = if count == 0 { vec![] } else { self.values(element) };
                 let subset =
-                    |mask: u32| Datum::set(elements.iter().enumerate().filter(|(k, _)| mask >> k & 1 == 1).map(|(_, d)| d.clone()));
-                let mut sets: Vec<Datum> = match elements.len() {
-                    1..=LARGEST_POWER_SET => (0..1u32 << elements.len()).map(subset).collect(),
-                    _ => vec![],
-                };
+                    |mask: u128| Datum::set(elements.iter().enumerate().filter(|(k, _)| mask >> k & 1 == 1).map(|(_, d)| d.clone()));
+                let mut sets: Vec<Datum> = (0..count).map(subset).collect();
                 sets.sort();
                 sets
             }
             Sort::Text | Sort::Map(..) => vec![],
         }
     }
+}
+
+fn sorts_of<'s>(fields: &'s [(&'static str, Sort)]) -> impl Iterator<Item = &'s Sort> + Clone {
+    fields.iter().map(|(_, sort)| sort)
 }
 
 /// Of how many elements all subsets are enumerated.
@@ -339,5 +430,37 @@ pub(crate) fn leak_names(fields: &[(&'static str, Sort)]) -> &'static [&'static 
             known.insert(leaked);
             leaked
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BOUNDS: Bounds = Bounds { n: 3, values: 3, phases: 2, nat: 2 };
+
+    fn set(element: Sort) -> Sort {
+        Sort::Set(Box::new(element))
+    }
+
+    #[test]
+    fn the_count_is_the_length_of_the_enumeration() {
+        let pair = Sort::Tuple(vec![Sort::Pid, Sort::Word("i32")]);
+        let variants = vec![("A", vec![]), ("B", vec![("0", Sort::Phase), ("1", Sort::Nat)]), ("C", vec![("0", Sort::Text)])];
+        let sorts =
+            [pair.clone(), set(pair), set(Sort::Pid), set(Sort::Text), Sort::Option(Box::new(Sort::Text)), Sort::Enum("E", variants)];
+        for sort in sorts {
+            assert_eq!(sort.count(&BOUNDS), sort.enumerate(&BOUNDS).len() as u128, "{sort}");
+        }
+        assert_eq!(Sort::Word("u8").count(&Bounds { values: usize::MAX, ..BOUNDS }), 256);
+    }
+
+    #[test]
+    fn a_checked_enumeration_is_complete_or_fails() {
+        let pairs = set(Sort::Tuple(vec![Sort::Pid, Sort::Pid]));
+        assert_eq!(pairs.try_enumerate(&BOUNDS, 512).map(|all| all.len()), Ok(512));
+        assert_eq!(pairs.try_enumerate(&BOUNDS, 511), Err(EnumerationError::TooMany { count: 512 }));
+        assert_eq!(set(pairs).try_enumerate(&BOUNDS, usize::MAX), Err(EnumerationError::TooMany { count: u128::MAX }));
+        assert_eq!(Sort::Option(Box::new(Sort::Text)).try_enumerate(&BOUNDS, 10), Err(EnumerationError::Unsupported));
     }
 }

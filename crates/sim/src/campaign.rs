@@ -29,18 +29,24 @@ pub struct Choices<P: Specified> {
 /// How often inputs are drawn anew that an instance must not begin with.
 const DRAWS: usize = 10_000;
 
+/// The most inputs, and the most parameters, that are listed for one number of processes.
+pub const MAX_CHOICES: u128 = 1 << 21;
+
 /// Inputs and parameters.
 pub type Possible<P> = (Vec<<P as Process>::Input>, Vec<<P as State>::Parameters>);
 
 impl<P: Specified> Choices<P> {
     /// All inputs and admissible parameters, where a word has so many values. Sizes and parameters are left out for which no inputs
-    /// are found that satisfy `#[initial]`.
+    /// are found that satisfy `#[initial]`, and sizes with more than [`MAX_CHOICES`] inputs or parameters.
     pub fn all(sizes: &[usize], values: usize) -> Choices<P> {
         let of = |wanted: ir::SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
         let (resilience, initial) = (of(ir::SpecKind::Resilience), of(ir::SpecKind::Initial));
         let mut of_size = Map::new();
         for n in sizes.iter().copied() {
             let bounds = Bounds { n, values, phases: 1, nat: n };
+            if [P::Input::sort(), P::Parameters::sort()].iter().any(|sort| sort.count(&bounds) > MAX_CHOICES) {
+                continue;
+            }
             let inputs: Vec<P::Input> = P::Input::sort().enumerate(&bounds).iter().filter_map(P::Input::from_datum).collect();
             let parameters = P::Parameters::sort().enumerate(&bounds);
             let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();

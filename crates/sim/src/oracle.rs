@@ -71,8 +71,8 @@ pub struct Findings {
     pub mismatch: Option<Mismatch>,
     /// The violated properties, each with the number of rounds before its first violation.
     pub broken: Vec<(&'static str, usize)>,
-    /// In the earliest round in which a survivor waits, `ready` needs more messages than the survivors can send. A process more than
-    /// [`HISTORY_ROUNDS`] ahead no longer has its messages of that round.
+    /// In the earliest round in which a survivor waits, `ready` needs a message of a process that has crashed, or that is more than
+    /// [`HISTORY_ROUNDS`] ahead and no longer has its messages of that round.
     pub blocked: bool,
     /// The assumed safety predicates that the run violates, each with the first such round.
     pub outside: Vec<(&'static str, usize)>,
@@ -302,6 +302,10 @@ impl<P: Specified> Run<'_, P> {
         let last: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) == round).collect();
         // A process that is far ahead no longer has its messages of this round.
         let speakers: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) <= round + HISTORY_ROUNDS).collect();
+        // If every process can still be heard, no fault is to blame for the wait.
+        if speakers.len() == alive.len() {
+            return false;
+        }
         let waits = Waits { run: self, round, speakers: &speakers, last: &last };
         P::Rounds::visit(round % P::Rounds::len(), &mut Default::default(), waits)
     }

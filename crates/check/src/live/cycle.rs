@@ -12,6 +12,7 @@ use crate::explore::{Explored, Halt};
 use crate::hash::{FastMap, States};
 use crate::joint::Numbered;
 use crate::step::{Stepper, distinct};
+use std::collections::BTreeSet;
 
 /// A good phase that comes again and again: the state before it, and the rows after each of its rounds.
 pub struct Recurring {
@@ -29,14 +30,16 @@ pub fn recurring(stepper: &mut Stepper<'_>, phases: &Phases, explored: &Explored
     let any = edges(stepper, &phases.any)?;
     let components = components(&any);
     let good: Vec<Edges> = phases.good.iter().map(|rules| edges(stepper, rules)).collect::<Result<_, _>>()?;
-    let inside = |edges: &Edges, component: usize| {
-        let here = |(from, to): &(usize, usize)| components[*from] == component && components[*to] == component;
-        edges.iter().enumerate().flat_map(|(from, all)| all.iter().map(move |to| (from, *to))).find(here)
+    // For each stage, the components that contain one of its good phases.
+    let inside = |edges: &Edges| -> BTreeSet<usize> {
+        let stays = |(from, all): &(usize, &Vec<usize>)| all.iter().any(|to| components[*to] == components[*from]);
+        edges.iter().enumerate().filter(stays).map(|(from, _)| components[from]).collect()
     };
+    let containing: Vec<BTreeSet<usize>> = good.iter().map(inside).collect();
     let first =
         good.first().into_iter().flat_map(|edges| edges.iter().enumerate()).flat_map(|(from, all)| all.iter().map(move |to| (from, *to)));
     for (from, to) in first.filter(|(from, to)| components[*from] == components[*to]) {
-        if good.iter().all(|edges| inside(edges, components[from]).is_some()) {
+        if containing.iter().all(|found| found.contains(&components[from])) {
             let layers = phase(stepper, &phases.good[0], explored, open[from])?;
             let last = layers.last().map(|layer| &layer.rows);
             let place = last.and_then(|rows| rows.get(explored.states.row(open[to])));
@@ -60,7 +63,10 @@ fn edges(stepper: &mut Stepper<'_>, rules: &[Numbered], explored: &Explored, ope
             after(stepper, rows.row(k), &explored.firsts, rule, &mut |row| step.push(next.insert(row).0))?;
             steps.push(distinct(step));
         }
-        reached = reached.iter().map(|from| distinct(from.iter().flat_map(|k| steps[*k].iter().copied()).collect())).collect();
+        for from in &mut reached {
+            Halt::poll(stepper)?;
+            *from = distinct(from.iter().flat_map(|k| steps[*k].iter().copied()).collect());
+        }
         rows = next;
     }
     let places: FastMap<usize, usize> = open.iter().enumerate().map(|(place, state)| (*state, place)).collect();

@@ -5,15 +5,23 @@
 //!
 //! Worked example: a process that hears all processes decides and halts. If one of two decides a round earlier, the other never hears two.
 
-use super::{Phases, advance, all_hold};
+use super::{Phases, advance, all_hold, has_room};
 use crate::explore::{Explored, Halt};
 use crate::hash::States;
 use crate::joint::Numbered;
 use crate::judge::Judge;
 use crate::step::Stepper;
 
-/// States looked at from one state on, before it is taken that a good phase comes.
-const LOOKED_AT: usize = 10_000;
+/// The most states that are searched for a good phase from one state.
+const MAX_SEARCHED_STATES: usize = 10_000;
+
+/// The result of [`left_waiting`].
+#[derive(Default)]
+pub(super) struct LeftWaiting {
+    pub(super) states: Vec<usize>,
+    /// Whether some search exceeded [`MAX_SEARCHED_STATES`].
+    pub(super) gave_up: bool,
+}
 
 /// The states of `open`, which have not terminated, that admit no further good phase while one process waits and another has halted; `last`
 /// is the last round to explore.
@@ -25,15 +33,19 @@ pub(super) fn left_waiting(
     open: &[usize],
     terminations: &[usize],
     last: usize,
-) -> Result<Vec<usize>, Halt> {
-    let mut waiting = vec![];
+) -> Result<LeftWaiting, Halt> {
+    let mut waiting = LeftWaiting::default();
     if stepper.set.machine.algorithm().halted.is_none() {
         return Ok(waiting);
     }
     for state in open {
         let row = explored.states.row(*state).to_vec();
-        if some_halted(stepper, &row)? && !comes(stepper, judge, phases, explored, &row, terminations, last)? {
-            waiting.push(*state);
+        if some_halted(stepper, &row)? {
+            match comes(stepper, judge, phases, explored, &row, terminations, last)? {
+                Some(true) => {}
+                Some(false) => waiting.states.push(*state),
+                None => waiting.gave_up = true,
+            }
         }
     }
     Ok(waiting)
@@ -58,6 +70,7 @@ pub(super) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, 
 }
 
 /// Whether some good phase may still come after `row`, or none is needed: all runs from it terminate, or end where nothing is admitted.
+/// `None` if the search is too large.
 fn comes(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
@@ -66,22 +79,22 @@ fn comes(
     row: &[u32],
     terminations: &[usize],
     last: usize,
-) -> Result<bool, Halt> {
+) -> Result<Option<bool>, Halt> {
     let (mut seen, mut now) = (States::new(stepper.width()), States::new(stepper.width()));
     now.insert(row);
     seen.insert(row);
     let mut passed = 0;
     while now.len() > 0 {
-        let room = !stepper.set.facts.uses_round || stepper.round(now.row(0)) + stepper.rounds <= last;
+        let room = has_room(stepper, now.row(0), last);
         // So many phases in a row come to some state again.
         if !room || passed > seen.len() {
-            return Ok(false);
+            return Ok(Some(false));
         }
         let mut next = States::new(stepper.width());
         for k in 0..now.len() {
             for good in &phases.good {
                 if after_phase(stepper, good, explored, now.row(k))?.len() > 0 {
-                    return Ok(true);
+                    return Ok(Some(true));
                 }
             }
             let later = after_phase(stepper, &phases.any, explored, now.row(k))?;
@@ -92,12 +105,12 @@ fn comes(
                 }
             }
         }
-        if seen.len() > LOOKED_AT {
-            return Ok(true);
+        if seen.len() > MAX_SEARCHED_STATES {
+            return Ok(None);
         }
         (now, passed) = (next, passed + 1);
     }
-    Ok(true)
+    Ok(Some(true))
 }
 
 /// The rows one phase after `row`.

@@ -3,11 +3,10 @@
 use super::Violation;
 use crate::counterexample::{Counterexample, Round};
 use crate::explore::{Broken, Explored, Found};
-use crate::live::recurring::MANY;
 use crate::live::{Failed, Failure, Phases};
 use crate::options::CheckError;
 use crate::predicate::set_of;
-use crate::step::Stepper;
+use crate::step::{Stepper, Waiting};
 use heardof_core::Pid;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Stuck;
@@ -48,7 +47,7 @@ fn walk(
     };
     for (k, target) in path.iter().enumerate().skip(1) {
         let (stage, good) = rules(k);
-        let of_stage = if good { &phases.good[stage.max(1) - 1] } else { &phases.any };
+        let of_stage = if good { &phases.good[stage] } else { &phases.any };
         let rule = &of_stage[stepper.round(&row) % stepper.rounds];
         let found = stepper.concrete(&row, &explored.firsts, rule, target, false, good).map_err(stuck)?;
         let Some(concrete) = found else {
@@ -119,19 +118,36 @@ pub(super) fn show_failure(
     let start = path.len();
     path.extend(failure.rounds.iter().cloned());
     let stage = failure.stage;
-    let (run, _) = walk(stepper, explored, &path, &|k| (stage.unwrap_or(1), stage.is_some() && k >= start), phases)?;
+    let (run, row) = walk(stepper, explored, &path, &|k| (stage.unwrap_or(0), stage.is_some() && k >= start), phases)?;
     let name = |spec: usize| a.specs[spec].name.clone();
     let (property, explanation) = match &failure.what {
-        Failed::Step(spec) => (name(*spec), format!("a good phase does not lead to `{}` (stage {})", name(*spec), stage.unwrap_or(0))),
+        Failed::Step(spec) => {
+            (name(*spec), format!("a good phase does not lead to `{}` (stage {})", name(*spec), phases.stages[stage.unwrap_or(0)]))
+        }
         Failed::Stable(spec) => (name(*spec), format!("`{}` was reached and is lost in a phase that need not be good", name(*spec))),
         Failed::Termination(spec) => (name(*spec), format!("the last stage of progress does not imply `{}`", name(*spec))),
         Failed::Never(spec) => {
-            let many = if stepper.set.facts.uses_round { format!("{MANY} good phases") } else { "any number of good phases".into() };
+            let many = if failure.certain { "any number of good phases" } else { "a good phase of each stage" };
             (name(*spec), format!("after {many}, `{}` need not hold", name(*spec)))
         }
         Failed::Left(spec) => {
             let name = name(*spec);
             (name.clone(), format!("`{name}` does not hold, and too many processes have halted for another good phase"))
+        }
+        Failed::Blocked(spec) => {
+            let k = stepper.round(&row) % stepper.rounds;
+            let Ok(Some(Waiting { process, heard })) = stepper.waiting(&row, &explored.firsts, &phases.good[stage.unwrap_or(0)][k]) else {
+                let what = "a blocked round could not be made concrete; this is a defect of the checker".into();
+                return Err(CheckError::Unsupported { what });
+            };
+            let heard: Vec<String> = set_of(heard).iter().map(Pid::to_string).collect();
+            let (name, number, round, heard) = (name(*spec), run.rounds.len(), &a.rounds[k].name, heard.join(", "));
+            (
+                name.clone(),
+                format!(
+                    "`{name}` does not hold, and in the good round {number} ({round}) `ready` blocks {process} when it hears {{{heard}}}"
+                ),
+            )
         }
     };
     Ok(Violation { property, kind: "liveness", explanation, run })

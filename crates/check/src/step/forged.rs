@@ -34,7 +34,8 @@ impl Stepper<'_> {
             }
             let forged = self.forged(s, &incoming, incoming[q]);
             let with = |mailbox: &Vec<Heard>, m: &u32| mailbox.iter().copied().chain([(q, *m)]).collect();
-            all = all.iter().flat_map(|mailbox| forged.iter().map(move |m| with(mailbox, m))).collect();
+            let going_on = |_: &&Vec<Heard>| !self.signals.stopped();
+            all = all.iter().take_while(going_on).flat_map(|mailbox| forged.iter().map(move |m| with(mailbox, m))).collect();
         }
         all
     }

@@ -63,6 +63,7 @@ impl Stepper<'_> {
         coin: Option<bool>,
         apart: u64,
     ) -> Result<Option<Rc<Vec<u32>>>, Stuck> {
+        self.signals.poll()?;
         let mailboxes = self.mailboxes(p.index(), s, mask, safe);
         if let [mailbox] = mailboxes.as_slice() {
             return self.update(p, s, local, mailbox, coin, apart).map(Some);
@@ -114,6 +115,7 @@ impl Stepper<'_> {
         let mailbox: Mailbox<Datum> = heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
         let (mut results, mut drew, mut script) = (vec![], false, Some(vec![]));
         while let Some(next) = script {
+            self.signals.poll()?;
             let tape = Tape::new(next);
             let moment = self.moment(p, s.round, draw)?;
             let mailbox = mailbox.clone().with_ties(tape.clone());
@@ -126,7 +128,7 @@ impl Stepper<'_> {
     }
 
     /// Mailboxes that the text cannot tell apart have the same key.
-    fn mailbox_key(&self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Vec<u32> {
+    pub(super) fn mailbox_key(&self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Vec<u32> {
         let toss = coin.map_or(2, u32::from);
         let mut key = vec![s.round as u32, self.class(p, apart), local, toss];
         let Draws(draws) = s.draws[p.index()];
@@ -248,6 +250,7 @@ impl Stepper<'_> {
             coins.iter().copied().filter(|coin| coin.is_none_or(|coin| draws.tosses(coin) || injected(Bug::TwoCoins))).collect();
         let mut choices = vec![];
         for mask in subsets(self.speaking(s)) {
+            self.signals.poll()?;
             for safe in self.safes(mask) {
                 for coin in coins.iter().copied() {
                     if self.admitted(p, s, (mask, safe), coin, rule, rule_number, view)? {

@@ -131,7 +131,7 @@ impl Stepper<'_> {
     /// one where nothing that is sent depends on coins or requests.
     pub fn situation(&mut self, row: &[u32], way: usize) -> Result<(Rc<Situation>, usize), StuckAt> {
         let (round, n) = (self.round(row), self.set.n);
-        let (mut ways, mut rest) = (1, way);
+        let (mut ways, mut rest) = (1usize, way);
         let apart = self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
         for (p, proc) in Pid::all(n).zip(row) {
             let byzantine = self.set.fault.byzantine >> p.index() & 1 == 1;
@@ -140,7 +140,7 @@ impl Stepper<'_> {
             if word & SEVERAL != 0 {
                 let words = &self.situations.several[(word & !SEVERAL) as usize];
                 word = words[rest % words.len()];
-                (ways, rest) = (ways * words.len(), rest / words.len());
+                (ways, rest) = (words.len().saturating_mul(ways), rest / words.len());
             }
             self.situations.key[p.index()] = word;
         }

@@ -76,6 +76,13 @@ fn time(text: &str) -> Option<Duration> {
     }
 }
 
+/// `500MB` or `8GB`, in bytes; not 0. A megabyte has 2^20 bytes.
+pub fn bytes(text: &str) -> Result<u64, String> {
+    let with_unit = |(unit, shift): (&str, u32)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(1 << shift);
+    let bytes = [("MB", 20), ("GB", 30)].into_iter().find_map(with_unit);
+    bytes.filter(|bytes| *bytes > 0).ok_or_else(|| "expected a size above 0 with its unit, such as 500MB or 8GB".into())
+}
+
 /// `2@50ms`: the process to kill, and how long after the start.
 pub fn kill(text: &str) -> Result<(usize, Duration), String> {
     let parsed = text.split_once('@').and_then(|(id, at)| Some((process(id).ok()?, time(at)?)));
@@ -102,6 +109,7 @@ mod tests {
         assert_eq!([values("n"), values("3")], [Ok(Values::N), Ok(Values::Fixed(3))]);
         assert_eq!([process("p2"), process("2")], [Ok(2), Ok(2)]);
         assert_eq!([duration("50ms"), duration("1m")], [Ok(Duration::from_millis(50)), Ok(Duration::from_secs(60))]);
+        assert_eq!([bytes("3MB"), bytes("2GB")], [Ok(3 << 20), Ok(2 << 30)]);
         assert_eq!([kill("p2@1s"), kill("0@0ms")], [Ok((2, Duration::from_secs(1))), Ok((0, Duration::ZERO))]);
         assert_eq!((count("7"), seed("0"), probability("0.5"), transport("tcp")), (Ok(7), Ok(0), Ok(0.5), Ok(TransportKind::Tcp)));
     }
@@ -117,6 +125,7 @@ mod tests {
         refused(probability, &["", "x", "1", "-0.1", "nan"]);
         refused(transport, &["", "UDP", "smoke"]);
         refused(duration, &["", "50", "ms", "5h", "-1s", "0ms"]);
+        refused(bytes, &["", "500", "0MB", "GB", "99999999999999GB"]);
         refused(kill, &["", "2", "x@1s", "2@", "2@50"]);
     }
 }

@@ -1,0 +1,88 @@
+//! The input vectors of a system, up to renaming: counted first, then generated one at a time.
+//!
+//! Example: four interchangeable processes with `bool` inputs have five vectors, the sorted ones.
+
+use crate::error::CheckError;
+use crate::limits::{self, MAX_CONFIGURATIONS, MAX_VALUES, multisets, too_many};
+use heardof_core::datum::Bounds;
+use heardof_core::{Datum, Sort};
+
+/// At most [`MAX_CONFIGURATIONS`] input vectors.
+pub(crate) struct Inputs {
+    values: Vec<Datum>,
+    n: usize,
+    /// The interchangeable processes, as a mask. Their inputs are sorted.
+    free: u64,
+    /// These processes have no input: the first value stands for it.
+    byzantine: u64,
+    count: usize,
+}
+
+impl Inputs {
+    /// The vectors of `sort` up to renaming of the processes outside `apart`.
+    pub(crate) fn new(sort: &Sort, bounds: &Bounds, apart: u64, byzantine: u64) -> Result<Inputs, CheckError> {
+        let values = values_of("inputs", sort, bounds)?;
+        let n = bounds.n;
+        let following = (0..n).fold(0u64, |mask, p| mask | 1 << p) & !byzantine;
+        let free = following & !apart;
+        let named = (values.len() as u128).saturating_pow((following & apart).count_ones());
+        let count = named.saturating_mul(multisets(values.len(), free.count_ones() as usize));
+        Ok(Inputs { values, n, free, byzantine, count: within_limit(count, n)? })
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.count
+    }
+
+    /// The vectors in lexicographic order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Vec<Datum>> + Send {
+        let indices = std::iter::successors(Some(vec![0; self.n]), |current| self.after(current));
+        indices.map(|vector| vector.iter().map(|k| self.values[*k].clone()).collect())
+    }
+
+    fn after(&self, current: &[usize]) -> Option<Vec<usize>> {
+        let changed = (0..self.n).rfind(|p| self.byzantine >> p & 1 == 0 && current[*p] + 1 < self.values.len())?;
+        let mut next = current.to_vec();
+        next[changed] += 1;
+        let least_free = (0..=changed).rfind(|p| self.free >> p & 1 == 1).map_or(0, |p| next[p]);
+        for (p, index) in next.iter_mut().enumerate().skip(changed + 1) {
+            *index = if self.free >> p & 1 == 1 { least_free } else { 0 };
+        }
+        Some(next)
+    }
+}
+
+/// Every value that a process may start with: its inputs, or its local states. There is at least one.
+pub(crate) fn values_of(role: &str, sort: &Sort, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
+    match limits::values(role, sort, bounds, MAX_VALUES) {
+        Ok(values) if !values.is_empty() => Ok(values),
+        Err(error @ CheckError::TooLarge { .. }) => Err(error),
+        _ => Err(CheckError::Inputs { sort: sort.to_string() }),
+    }
+}
+
+/// A number of initial configurations with `n` processes, unless it exceeds [`MAX_CONFIGURATIONS`].
+pub(crate) fn within_limit(count: u128, n: usize) -> Result<usize, CheckError> {
+    let fitting = usize::try_from(count).ok().filter(|count| *count <= MAX_CONFIGURATIONS);
+    fitting.ok_or_else(|| too_many(format!("inputs with n = {n}"), count, "initial configurations", MAX_CONFIGURATIONS))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_core::datum::product;
+
+    #[test]
+    fn the_vectors_are_those_of_the_full_product_that_are_sorted() {
+        let (sort, bounds) = (Sort::Word("u8"), Bounds { n: 4, values: 3, phases: 1, nat: 4 });
+        let all = product(vec![sort.enumerate(&bounds); 4]);
+        for (apart, byzantine) in (0..16).flat_map(|apart| (0..16).map(move |byzantine| (apart, byzantine))) {
+            let of = |vector: &[Datum], mask: u64| (0..4).filter(|p| mask >> p & 1 == 1).map(|p| vector[p].clone()).collect::<Vec<_>>();
+            let is_listed =
+                |v: &&Vec<Datum>| of(v, !(apart | byzantine)).is_sorted() && of(v, byzantine).iter().all(|d| *d == Datum::Nat(0));
+            let expected: Vec<Vec<Datum>> = all.iter().filter(is_listed).cloned().collect();
+            let inputs = Inputs::new(&sort, &bounds, apart, byzantine).expect("81 vectors are within the limit");
+            assert_eq!((inputs.len(), inputs.iter().collect()), (expected.len(), expected), "{apart:b} {byzantine:b}");
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Limits on time, memory and the size of enumerations.
+//!
+//! The checker reads no clock and does not measure memory. Its caller does, and raises an [`Interrupt`]. Every loop whose length depends
+//! on the algorithm polls it. A list is counted before it is built.
+//!
+//! Example: with `Input = Set<Pid>`, five processes have 32^5 input vectors. The count exceeds [`MAX_CONFIGURATIONS`], so n = 5 is
+//! refused before the first vector exists.
+
+use crate::error::CheckError;
+use heardof_core::datum::{Bounds, EnumerationError};
+use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Sort};
+use std::fmt;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The most values of one sort that are enumerated: inputs, parameters or local states.
+pub const MAX_VALUES: usize = 1 << 18;
+
+/// The most initial configurations for one number of processes and one value of the parameters.
+pub const MAX_CONFIGURATIONS: usize = 1 << 20;
+
+/// The most phases that can be requested.
+pub const MAX_PHASES: usize = 10_000;
+
+/// The most successors of one state, and the most mailboxes that forged messages can make of one heard-of set.
+pub const MAX_SUCCESSORS: usize = 1 << 24;
+
+/// A resource that has run out.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Limit {
+    /// Wall-clock time.
+    Time,
+    /// Memory of the process.
+    Memory,
+}
+
+impl fmt::Display for Limit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Limit::Time => "time limit",
+            Limit::Memory => "memory limit",
+        })
+    }
+}
+
+/// Stops a running check from another thread. The check returns the results that are complete.
+#[derive(Debug, Default)]
+pub struct Interrupt(OnceLock<Limit>);
+
+impl Interrupt {
+    /// An interrupt that has not been raised.
+    pub const fn new() -> Interrupt {
+        Interrupt(OnceLock::new())
+    }
+    /// Stops the check. The first limit that is raised is the one reported.
+    pub fn raise(&self, limit: Limit) {
+        self.0.get_or_init(|| limit);
+    }
+    /// The limit that was reached, if any.
+    pub fn raised(&self) -> Option<Limit> {
+        self.0.get().copied()
+    }
+}
+
+/// The signals that stop one computation. Once one is set it stays set, and the computation may return anything: its caller polls again
+/// and discards the result.
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct Signals<'a> {
+    pub(crate) interrupt: Option<&'a Interrupt>,
+    /// The deadline of sizes that may be left out.
+    pub(crate) late: Option<&'a AtomicBool>,
+}
+
+impl Signals<'_> {
+    #[inline]
+    pub(crate) fn limit(self) -> Option<Limit> {
+        let late = self.late.is_some_and(|late| late.load(Ordering::Relaxed));
+        self.interrupt.and_then(Interrupt::raised).or(late.then_some(Limit::Time))
+    }
+    #[inline]
+    pub(crate) fn stopped(self) -> bool {
+        self.limit().is_some()
+    }
+    /// Unwinds a step that is being computed.
+    pub(crate) fn poll(self) -> Result<(), Stuck> {
+        self.limit().map_or(Ok(()), |limit| Err(Stuck::Panic(format!("the {limit} was reached"))))
+    }
+}
+
+/// Why a check ended before it had covered the requested sizes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Cause {
+    /// An [`Interrupt`] was raised.
+    Limit(Limit),
+    /// The size needs more successors than [`Options::limit_asked`](crate::Options::limit_asked).
+    Budget,
+    /// An enumeration is too large: a [`CheckError::TooLarge`].
+    TooLarge(CheckError),
+}
+
+/// The first requested size that a check did not finish.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Incomplete {
+    /// The number of processes.
+    pub n: usize,
+    /// Why it was not finished.
+    pub cause: Cause,
+}
+
+impl fmt::Display for Incomplete {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.cause {
+            Cause::Limit(limit) => write!(f, "the {limit} was reached at n = {}", self.n),
+            Cause::Budget => write!(f, "the limit on successors was reached at n = {}", self.n),
+            Cause::TooLarge(error) => error.fmt(f),
+        }
+    }
+}
+
+/// Every value of `sort`, which has this role in the algorithm, such as "inputs".
+pub(crate) fn values(role: &str, sort: &Sort, bounds: &Bounds, limit: usize) -> Result<Vec<Datum>, CheckError> {
+    sort.try_enumerate(bounds, limit).map_err(|error| match error {
+        EnumerationError::TooMany { count } => {
+            too_many(format!("{role} with n = {}", bounds.n), count, &format!("values of {sort}"), limit)
+        }
+        other => CheckError::Unsupported { what: format!("{role} of sort {sort}: {other}") },
+    })
+}
+
+/// The error for a list of `count` items that exceeds `limit`. A count of `u128::MAX` has saturated.
+pub(crate) fn too_many(what: String, count: u128, items: &str, limit: usize) -> CheckError {
+    let count = if count == u128::MAX { "more than 2^127".into() } else { count.to_string() };
+    let size = format!("{count} {items}, and at most {limit} are enumerated");
+    CheckError::TooLarge { what, size, advice: "lower -n, --values or --phases".into() }
+}
+
+/// The number of multisets of `size` elements from `kinds` kinds. It saturates at `u128::MAX`.
+pub(crate) fn multisets(kinds: usize, size: usize) -> u128 {
+    let step = |count: u128, k: u128| Some(count.checked_mul(kinds as u128 + k)? / (k + 1));
+    (0..size as u128).try_fold(1, step).unwrap_or(u128::MAX)
+}

@@ -1,0 +1,213 @@
+//! The result for each marked function of a specification.
+//!
+//! The list is derived from the specification, not from the passes of the checker. A function holds only if a pass recorded that it
+//! evaluated the function, so one that no pass looked at is not covered.
+//!
+//! Example: `#[termination]` without a `#[liveness]` predicate is not covered, and the check is undecided.
+
+use crate::limits::Incomplete;
+use crate::options::CheckError;
+use heardof_core::ir::{Algorithm, SpecKind};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The complete result of a check: a [`Report`](crate::Report) or an [`InductionReport`](crate::InductionReport), and what it covers.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Assessment<R> {
+    /// Figures of the sizes that were finished, violations and notes.
+    pub report: R,
+    /// Every marked function, in the order of the specification.
+    pub requirements: Vec<Requirement>,
+    /// The first requested size that was not finished.
+    pub incomplete: Option<Incomplete>,
+}
+
+impl<R> Assessment<R> {
+    /// Whether some requirement holds, and all others hold too or were skipped on request.
+    pub fn holds(&self) -> bool {
+        let acceptable = |requirement: &Requirement| match requirement.status {
+            Status::Holds | Status::Assumed => true,
+            Status::NotCovered(reason) => reason.is_requested(),
+            Status::Violated | Status::Unknown(_) => false,
+        };
+        self.requirements.iter().any(|requirement| requirement.status == Status::Holds) && self.requirements.iter().all(acceptable)
+    }
+
+    /// The report alone, for callers that expect an error if a requested size is too large.
+    pub(crate) fn into_report(self) -> Result<R, CheckError> {
+        match self.incomplete.map(|incomplete| incomplete.cause) {
+            Some(crate::limits::Cause::TooLarge(error)) => Err(error),
+            _ => Ok(self.report),
+        }
+    }
+}
+
+/// A marked function and its result.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Requirement {
+    /// The name of the function.
+    pub name: String,
+    /// Its mark.
+    pub kind: SpecKind,
+    /// Its result.
+    pub status: Status,
+}
+
+/// The result for one marked function.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Status {
+    /// It holds for the reported sizes and rounds.
+    Holds,
+    /// The report has a violation of it.
+    Violated,
+    /// It was checked in part, without a result.
+    Unknown(Reason),
+    /// It was not checked.
+    NotCovered(Reason),
+    /// It is a predicate or a constraint, which the check assumes.
+    Assumed,
+}
+
+impl Status {
+    /// The status in words, without its reason.
+    pub fn word(self) -> &'static str {
+        match self {
+            Status::Holds => "holds",
+            Status::Violated => "violated",
+            Status::Unknown(_) => "unknown",
+            Status::NotCovered(_) => "not covered",
+            Status::Assumed => "assumed",
+        }
+    }
+
+    /// Why the function is unknown or not covered.
+    pub fn reason(self) -> Option<Reason> {
+        match self {
+            Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
+            Status::Holds | Status::Violated | Status::Assumed => None,
+        }
+    }
+}
+
+/// Why a function is unknown or not covered.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Reason {
+    /// [`Options::liveness`](crate::Options::liveness) is off.
+    LivenessOff,
+    /// [`Options::goals_only`](crate::Options::goals_only) is on.
+    GoalsOnly,
+    /// Induction does not check liveness.
+    Induction,
+    /// The specification does not say what a good phase is.
+    NoLivenessPredicate,
+    /// The function was never due.
+    NeverEvaluated,
+    /// A violation ended the search.
+    OtherViolation,
+    /// Induction assumed invariants that are not inductive or do not suffice.
+    Invariants,
+    /// A limit ended the search.
+    Incomplete,
+    /// A stage of progress is violated or was never reached.
+    Stages,
+    /// No explored state admits the good phase of some stage.
+    NoGoodPhase,
+    /// The state space is infinite or too large, and the explored phases do not decide termination.
+    Bounded,
+    /// `ready` has no result in a good round.
+    Ready,
+}
+
+impl Reason {
+    /// Whether the caller asked to skip the function.
+    pub fn is_requested(self) -> bool {
+        matches!(self, Reason::LivenessOff | Reason::GoalsOnly | Reason::Induction)
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Reason::LivenessOff => "skipped by --no-liveness",
+            Reason::GoalsOnly => "only properties and termination were requested",
+            Reason::Induction => "--induction does not check liveness",
+            Reason::NoLivenessPredicate => "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness",
+            Reason::NeverEvaluated => "it applies to no explored state or step",
+            Reason::OtherViolation => "a violation ended the search",
+            Reason::Invariants => "the induction has a violation",
+            Reason::Incomplete => "a limit ended the search",
+            Reason::Stages => "a stage of progress is violated or unknown",
+            Reason::NoGoodPhase => "no explored state admits the good phase of some stage; check the predicates, or raise --phases",
+            Reason::Bounded => "the explored phases do not decide it; state `#[progress]` stages, or raise --phases",
+            Reason::Ready => "`ready` is native or has no result in a good round",
+        })
+    }
+}
+
+/// Whether a function is checked under good phases.
+pub(crate) fn is_liveness(kind: &SpecKind) -> bool {
+    matches!(kind, SpecKind::Progress { .. } | SpecKind::Termination)
+}
+
+/// What the passes of a check have done, by the numbers of the specification functions.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct Coverage {
+    /// Functions that were evaluated on some state or step.
+    pub(crate) examined: BTreeSet<usize>,
+    /// Functions that a pass left undecided.
+    doubts: BTreeMap<usize, Reason>,
+}
+
+impl Coverage {
+    /// Records that `spec` is undecided. Of several reasons the least is kept, so the order of the passes does not matter.
+    pub(crate) fn doubt(&mut self, spec: usize, reason: Reason) {
+        self.doubts.entry(spec).and_modify(|known| *known = reason.min(*known)).or_insert(reason);
+    }
+
+    /// Records that every function with a `wanted` mark is undecided.
+    pub(crate) fn doubt_all(&mut self, a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool, reason: Reason) {
+        (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).for_each(|spec| self.doubt(spec, reason));
+    }
+
+    pub(crate) fn has(&self, reason: Reason) -> bool {
+        self.doubts.values().any(|known| *known == reason)
+    }
+
+    pub(crate) fn merge(&mut self, other: &Coverage) {
+        self.examined.extend(&other.examined);
+        other.doubts.iter().for_each(|(spec, reason)| self.doubt(*spec, *reason));
+    }
+
+    /// The result for each marked function of `a`. `violated` tells by name; `skipped` tells why no pass was run for a mark.
+    pub(crate) fn requirements(
+        &self,
+        a: &Algorithm,
+        violated: impl Fn(&str) -> bool,
+        skipped: impl Fn(&SpecKind) -> Option<Reason>,
+    ) -> Vec<Requirement> {
+        let mut all = vec![];
+        for (k, spec) in a.specs.iter().enumerate() {
+            let status = match spec.kind {
+                SpecKind::Helper => continue,
+                _ if violated(&spec.name) => Status::Violated,
+                SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } => Status::Assumed,
+                SpecKind::Property
+                | SpecKind::Lemma { .. }
+                | SpecKind::Invariant(_)
+                | SpecKind::Progress { .. }
+                | SpecKind::Termination => match (skipped(&spec.kind), self.doubts.get(&k)) {
+                    (Some(reason), _) => Status::NotCovered(reason),
+                    (None, Some(reason)) => Status::Unknown(*reason),
+                    (None, None) if self.examined.contains(&k) => Status::Holds,
+                    (None, None) => Status::NotCovered(Reason::NeverEvaluated),
+                },
+            };
+            all.push(Requirement { name: spec.name.clone(), kind: spec.kind.clone(), status });
+        }
+        all
+    }
+}

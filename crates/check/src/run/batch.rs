@@ -1,0 +1,206 @@
+//! Explores all initial configurations of one number of processes and one value of the parameters, on any number of threads.
+//!
+//! Example: One-Third Rule with n = 4 is a batch of five configurations. Their outcomes add up to one row of the report.
+
+use super::cases::{Case, Size};
+use super::shown::show_found;
+use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
+use crate::explore::{Broken, Budget, Halt, Reach, explore};
+use crate::judge::Judge;
+use crate::limits::Signals;
+use crate::live::{self, Liveness, Phases};
+use crate::options::{CheckError, Options};
+use crate::requirement::{Coverage, Reason, is_liveness};
+use crate::step::{Setting, Stepper};
+use crate::text::Facts;
+use heardof_core::Datum;
+use heardof_core::machine::{Interpreted, Machine};
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+/// Configurations whose outcomes are in memory at once.
+const CONFIGURATIONS_PER_CHUNK: usize = 1 << 14;
+
+/// What the threads of a batch share.
+#[derive(Clone, Copy)]
+pub(super) struct Batch<'a> {
+    pub(super) machine: &'a dyn Machine,
+    pub(super) text: &'a Interpreted,
+    pub(super) facts: &'a Facts,
+    pub(super) options: &'a Options,
+    pub(super) budget: Option<&'a Budget>,
+    pub(super) signals: Signals<'a>,
+    /// Rounds to explore at most, whatever the text tells apart.
+    pub(super) depth: Option<u32>,
+    /// The folded system of an earlier batch was too large, so this batch does not try it.
+    pub(super) unfoldable: bool,
+}
+
+/// The result of one initial configuration, or the sum of several.
+pub(super) struct Outcome {
+    pub(super) figures: Figures,
+    /// The stages whose good phase some state admits; `None` if liveness was not checked.
+    pub(super) good_stages: Option<BTreeSet<usize>>,
+    /// The rounds of the phase that are due in some state, as a mask.
+    pub(super) due: u64,
+    /// The rounds of the phase that are admitted in some state, as a mask.
+    pub(super) admitted: u64,
+    pub(super) violations: Vec<Violation>,
+    pub(super) coverage: Coverage,
+    /// The folded system was too large.
+    pub(super) unfoldable: bool,
+}
+
+/// What one thread remembers as long as it stays with one size.
+pub(super) struct Worker<'a> {
+    pub(super) stepper: Stepper<'a>,
+    pub(super) judge: Judge<'a>,
+    pub(super) phases: Phases,
+}
+
+impl Outcome {
+    fn empty(size: &Size, rounds: Option<usize>) -> Outcome {
+        let figures = Figures {
+            n: size.n,
+            parameters: size.parameters.clone(),
+            configurations: 0,
+            states: 0,
+            successors: 0,
+            generated: 0,
+            assignments: 0,
+            depth: 0,
+            rounds,
+            good_phases: None,
+            blocked: 0,
+            dead_ends: 0,
+        };
+        Outcome { figures, good_stages: None, due: 0, admitted: 0, violations: vec![], coverage: Coverage::default(), unfoldable: false }
+    }
+
+    fn add(&mut self, other: Outcome) {
+        let (sum, figures) = (&mut self.figures, other.figures);
+        sum.configurations += figures.configurations;
+        sum.states += figures.states;
+        sum.successors = sum.successors.saturating_add(figures.successors);
+        sum.generated += figures.generated;
+        sum.assignments = sum.assignments.saturating_add(figures.assignments);
+        sum.depth = sum.depth.max(figures.depth);
+        sum.good_phases = sum.good_phases.max(figures.good_phases);
+        sum.blocked += figures.blocked;
+        sum.dead_ends += figures.dead_ends;
+        if let Some(stages) = other.good_stages {
+            self.good_stages.get_or_insert_default().extend(stages);
+        }
+        self.due |= other.due;
+        self.admitted |= other.admitted;
+        self.unfoldable |= other.unfoldable;
+        self.coverage.merge(&other.coverage);
+        if !other.violations.is_empty() {
+            self.violations = smallest_of_each(self.violations.drain(..).chain(other.violations).collect());
+        }
+    }
+}
+
+impl Batch<'_> {
+    /// The sum over the configurations that were finished, and the error that ended the batch early. There is at least one case.
+    pub(super) fn run(&self, cases: &[Case], progress: &(dyn Fn(Progress) + Sync)) -> (Outcome, Result<(), CheckError>) {
+        let a = self.machine.algorithm();
+        let (n, total) = (cases[0].size.n, cases.iter().map(|case| case.inputs.len()).sum());
+        let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let work = |kept: &mut Option<_>, (case, inputs): (usize, Vec<Datum>)| -> Result<Option<Outcome>, CheckError> {
+            let size = &cases[case].size;
+            let (worker, fresh) = match kept {
+                Some((of, worker)) if *of == case => (worker, false),
+                _ => (&mut kept.insert((case, self.worker(size, self.facts)?)).1, true),
+            };
+            let outcome = self.one(size, &inputs, worker, fresh);
+            // After a signal, steps are cut short, and the outcome means nothing.
+            self.signals.limit().map_or(outcome, |limit| Err(too_large(a, n, Halt::Interrupted(limit))))
+        };
+        let mut sum = self.empty(&cases[0].size);
+        let mut tasks = cases.iter().enumerate().flat_map(|(k, case)| case.inputs.iter().map(move |inputs| (k, inputs)));
+        for start in (0..total).step_by(CONFIGURATIONS_PER_CHUNK) {
+            let chunk = tasks.by_ref().take(CONFIGURATIONS_PER_CHUNK.min(total - start)).take_while(|_| !stop.load(Ordering::Relaxed));
+            let Ok(results) = heardof_parallel::map(
+                self.options.threads,
+                chunk,
+                || Ok(None),
+                |kept, task| {
+                    let result = work(kept, task);
+                    let violated = matches!(&result, Ok(Some(outcome)) if !outcome.violations.is_empty());
+                    stop.fetch_or(result.is_err() || self.options.hurry && violated, Ordering::Relaxed);
+                    progress(Progress { n, done: done.fetch_add(1, Ordering::Relaxed) + 1, total });
+                    Ok::<_, Infallible>(result)
+                },
+            );
+            let mut error = None;
+            for result in results {
+                match result {
+                    Ok(outcome) => outcome.into_iter().for_each(|outcome| sum.add(outcome)),
+                    Err(found) => error = error.or(Some(found)),
+                }
+            }
+            if let Some(error) = error {
+                return (sum, Err(error));
+            }
+        }
+        (sum, Ok(()))
+    }
+
+    fn empty(&self, size: &Size) -> Outcome {
+        Outcome::empty(size, self.facts.uses_round.then_some(size.phases * self.machine.algorithm().rounds.len()))
+    }
+
+    pub(super) fn worker<'b>(&'b self, size: &'b Size, facts: &'b Facts) -> Result<Worker<'b>, CheckError> {
+        let Size { n, parameters, phases: explored, fault, requests } = size;
+        let (machine, a) = (self.machine, self.text.text());
+        let mut stepper = Stepper::new(Setting { machine, text: self.text, facts, n: *n, parameters, phases: *explored, fault, requests });
+        stepper.signals = self.signals;
+        Ok(Worker { stepper, judge: Judge::new(a), phases: phases(a)? })
+    }
+
+    /// One first configuration. States are visited in an order that depends on what the worker saw before; which run is shown must not:
+    /// one that is not `fresh` leaves what is violated to one that is.
+    fn one(&self, size: &Size, inputs: &[Datum], worker: &mut Worker<'_>, fresh: bool) -> Result<Option<Outcome>, CheckError> {
+        let Worker { stepper, judge, phases } = worker;
+        let a = self.machine.algorithm();
+        let again = || self.one(size, inputs, &mut self.worker(size, self.facts)?, true);
+        let rounds = size.phases * a.rounds.len();
+        let Options { limit_states, hurry, goals_only, .. } = *self.options;
+        let reach = Reach { rounds, depth: self.depth, states: limit_states, hurry, goals_only, budget: self.budget };
+        let halted = |halt: Halt| too_large(a, size.n, halt);
+        let Some(explored) = explore(stepper, judge, &phases.any, inputs, reach).map_err(halted)? else { return Ok(None) };
+        if !fresh && !explored.found.is_empty() {
+            return again();
+        }
+        let mut outcome = self.empty(size);
+        for found in &explored.found {
+            outcome.violations.push(show_found(a, stepper, phases, &explored, found)?);
+        }
+        outcome.figures = Figures {
+            configurations: 1,
+            states: explored.states.len() as u64,
+            successors: explored.successors,
+            generated: explored.generated,
+            assignments: explored.assignments,
+            depth: explored.depth,
+            ..outcome.figures
+        };
+        (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
+        outcome.coverage.examined.extend(&explored.examined);
+        if !explored.found.is_empty() {
+            // Liveness is not checked here, and the states after a stuck step are missing.
+            let stuck = explored.found.iter().any(|found| matches!(found.what, Broken::Stuck(..)));
+            outcome.coverage.doubt_all(a, |kind| stuck || is_liveness(kind), Reason::OtherViolation);
+        } else if self.options.liveness && !phases.good.is_empty() {
+            let reach = live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
+            let live = Liveness::of(stepper, judge, phases, &explored, reach).map_err(halted)?;
+            if !fresh && live.failures.iter().any(|failure| failure.certain || goals_only) {
+                return again();
+            }
+            self.conclude(size, worker, &explored, live, &mut outcome)?;
+        }
+        Ok(Some(outcome))
+    }
+}

@@ -1,0 +1,164 @@
+//! Liveness of one initial configuration, without letting the number of explored phases decide the result.
+//!
+//! If states do not store the round number, the search is exact. Otherwise it ends at the last explored round, and a run that has not
+//! terminated by then may terminate later. Termination then holds if stages of progress imply it, or if every good phase reaches it. In all
+//! other cases the checker tries to close the state space by folding the round number (see `period`), and reports "unknown" if it cannot.
+//!
+//! Example: a process that counts to ten in a `usize` has not terminated after two phases. No function reads the round number, so the
+//! folded system has eleven states, and ten good phases suffice from each of them.
+
+use super::batch::{Batch, Outcome, Worker};
+use super::cases::Size;
+use super::period::period;
+use super::shown::{show_failure, show_found};
+use super::{Violation, too_large};
+use crate::explore::{Budget, Explored, Halt, Reach, explore};
+use crate::injected_bug::{Bug, injected};
+use crate::live::{self, Failed, Liveness, has_ladder, marked};
+use crate::options::CheckError;
+use crate::requirement::Reason;
+use heardof_core::ir::SpecKind;
+use heardof_core::{Datum, Phase};
+
+/// Phases after the explored ones in which processes that wait for halted ones may still get a good phase.
+const EXTRA_PHASES: usize = 16;
+
+/// The most states of one folded system.
+const MAX_FOLDED_STATES: u64 = 50_000;
+
+/// The most successors of one folded system.
+const MAX_FOLDED_SUCCESSORS: u64 = 2_000_000;
+
+/// The result of exploring the folded system.
+enum Folded {
+    /// The algorithm depends on the round number in a way that does not repeat.
+    NotPeriodic,
+    /// The folded system exceeds the limits; a counter probably grows for ever.
+    TooLarge,
+    /// A property is violated or a step is stuck, after the explored rounds.
+    Unsafe(Vec<Violation>),
+    /// Exact liveness, and the runs of its failures.
+    Closed(Liveness, Vec<Violation>),
+}
+
+impl Batch<'_> {
+    /// Adds the liveness result `live` of an exploration to `outcome`.
+    pub(super) fn conclude(
+        &self,
+        size: &Size,
+        worker: &mut Worker<'_>,
+        explored: &Explored,
+        mut live: Liveness,
+        outcome: &mut Outcome,
+    ) -> Result<(), CheckError> {
+        let a = self.machine.algorithm();
+        let is_termination = |kind: &SpecKind| *kind == SpecKind::Termination;
+        // A mutant that needs more phases than the original is killed.
+        let strict = self.options.goals_only || injected(Bug::OneGoodPhase);
+        let (failures, suspected): (Vec<_>, Vec<_>) = live.failures.drain(..).partition(|failure| failure.certain || strict);
+        for failure in &failures {
+            outcome.violations.push(show_failure(a, &mut worker.stepper, &worker.phases, explored, failure)?);
+        }
+        let laddered = has_ladder(a) && !self.options.goals_only;
+        let mut broken_stage = laddered && failures.iter().any(|failure| matches!(failure.what, Failed::Step(_) | Failed::Stable(_)));
+        let bounded = self.facts.uses_round && !strict && !marked(a, is_termination).is_empty();
+        if bounded && (!laddered || !suspected.is_empty()) {
+            let mut decided = false;
+            match self.folded(size, &explored.inputs)? {
+                Folded::NotPeriodic => {}
+                Folded::TooLarge => outcome.unfoldable = true,
+                Folded::Unsafe(violations) => {
+                    outcome.violations.extend(violations);
+                    live.coverage.doubt_all(a, is_termination, Reason::OtherViolation);
+                }
+                Folded::Closed(exact, violations) => {
+                    decided = !violations.is_empty() || self.covers_every_renaming(size)?;
+                    broken_stage &= !decided;
+                    outcome.violations.extend(violations);
+                    live.coverage.merge(&exact.coverage);
+                    live.admitted.extend(exact.admitted);
+                    live.bound = exact.bound;
+                }
+            }
+            if !decided && !broken_stage {
+                // Termination is its own stage if one good phase reaches it from every explored state.
+                let argued = laddered || worker.phases.stages.len() == 1;
+                let only_waiting = suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
+                if !(argued && only_waiting && (suspected.is_empty() || self.waiting_ends(size, &explored.inputs)?)) {
+                    live.coverage.doubt_all(a, is_termination, Reason::Bounded);
+                }
+            }
+        }
+        if broken_stage {
+            live.coverage.doubt_all(a, is_termination, Reason::Stages);
+        }
+        outcome.figures.good_phases = Some(live.bound);
+        [outcome.figures.blocked, outcome.figures.dead_ends] = live.blocked;
+        outcome.coverage.merge(&live.coverage);
+        outcome.good_stages = Some(live.admitted);
+        Ok(())
+    }
+
+    /// Explores the system in which the round number starts again after each period.
+    fn folded(&self, size: &Size, inputs: &[Datum]) -> Result<Folded, CheckError> {
+        let a = self.machine.algorithm();
+        let Some(period) = period(a, self.facts, size.n) else { return Ok(Folded::NotPeriodic) };
+        if self.unfoldable {
+            return Ok(Folded::TooLarge);
+        }
+        let mut facts = self.facts.clone();
+        facts.uses_round = false;
+        if facts.uses_coordinator && period > 1 {
+            facts.asymmetric = Some("every coordinator returns".into());
+        }
+        let Worker { mut stepper, mut judge, phases } = self.worker(size, &facts)?;
+        stepper.period = period;
+        let halted = |halt: Halt| too_large(a, size.n, halt);
+        let budget = Budget::new(MAX_FOLDED_SUCCESSORS);
+        let reach = Reach { rounds: 0, depth: None, states: MAX_FOLDED_STATES, hurry: true, goals_only: false, budget: Some(&budget) };
+        let explored = match explore(&mut stepper, &mut judge, &phases.any, inputs, reach) {
+            Ok(Some(explored)) => explored,
+            Ok(None) | Err(Halt::States(_) | Halt::Assignments(_) | Halt::Successors) => return Ok(Folded::TooLarge),
+            Err(halt) => return Err(halted(halt)),
+        };
+        if !explored.found.is_empty() {
+            let shown = explored.found.iter().map(|found| show_found(a, &mut stepper, &phases, &explored, found));
+            return shown.collect::<Result<_, _>>().map(Folded::Unsafe);
+        }
+        let reach = live::Reach { rounds: 0, patience: 0, ladder: false, ready: true };
+        let live = Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
+        let shown = live.failures.iter().map(|failure| show_failure(a, &mut stepper, &phases, &explored, failure));
+        let violations = shown.collect::<Result<_, _>>()?;
+        Ok(Folded::Closed(live, violations))
+    }
+
+    /// Whether the initial configurations stand for all others in runs of any length. They were chosen up to renaming of the processes
+    /// that lead no explored phase, which is too coarse if two of these lead later.
+    fn covers_every_renaming(&self, size: &Size) -> Result<bool, CheckError> {
+        let stuck = |why| CheckError::Stuck { function: "coordinator".into(), why };
+        let apart = self.facts.told_apart(self.machine, size.n, &size.parameters, 0, size.phases).map_err(stuck)?;
+        if !self.facts.uses_coordinator || apart.count_ones() as usize + 1 >= size.n {
+            return Ok(true);
+        }
+        for phase in 0..size.n {
+            if apart >> self.machine.coordinator(Phase::new(phase), size.n, &size.parameters).map_err(stuck)?.index() & 1 == 0 {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether every explored state in which a process waits for halted ones gets a good phase within [`EXTRA_PHASES`].
+    fn waiting_ends(&self, size: &Size, inputs: &[Datum]) -> Result<bool, CheckError> {
+        let a = self.machine.algorithm();
+        let halted = |halt: Halt| too_large(a, size.n, halt);
+        let longer = Size { phases: size.phases + EXTRA_PHASES, ..size.clone() };
+        let Worker { mut stepper, mut judge, phases } = self.worker(&longer, self.facts)?;
+        let (rounds, states) = (size.phases * a.rounds.len(), self.options.limit_states);
+        let reach = Reach { rounds, depth: None, states, hurry: false, goals_only: true, budget: self.budget };
+        let Some(explored) = explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)? else { return Ok(false) };
+        let reach = live::Reach { rounds, patience: EXTRA_PHASES, ladder: false, ready: false };
+        let live = Liveness::of(&mut stepper, &mut judge, &phases, &explored, reach).map_err(halted)?;
+        Ok(!live.coverage.has(Reason::Bounded) && !live.failures.iter().any(|failure| matches!(failure.what, Failed::Left(_))))
+    }
+}

@@ -1,0 +1,62 @@
+//! Enforces the time and memory limits of a check: a thread reads the clock and the memory of the process, and interrupts the checker.
+//!
+//! Example: under `ulimit -v 4194304` the default memory limit is 1 GB, so a check stops before an allocation fails.
+
+use crate::show::now;
+use heardof_check::{Interrupt, Limit};
+use std::fs::read_to_string;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+
+/// How often the limits are compared. A check allocates some tens of megabytes in this time.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The limits of one check; `None`: unlimited.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    pub time: Option<Duration>,
+    /// Resident memory of the process, in bytes.
+    pub memory: Option<u64>,
+}
+
+impl Limits {
+    /// Runs `work`, and raises its interrupt when a limit is reached.
+    pub fn enforce<T>(self, work: impl FnOnce(&Interrupt) -> T) -> T {
+        let (interrupt, start) = (&Interrupt::new(), now());
+        std::thread::scope(|scope| {
+            let (running, ended) = mpsc::channel::<()>();
+            scope.spawn(move || {
+                // The loop ends when `running` is dropped.
+                while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    if self.memory.is_some_and(|limit| resident_bytes().is_some_and(|used| used > limit)) {
+                        interrupt.raise(Limit::Memory);
+                    } else if self.time.is_some_and(|limit| start.elapsed() >= limit) {
+                        interrupt.raise(Limit::Time);
+                    }
+                }
+            });
+            let result = work(interrupt);
+            drop(running);
+            result
+        })
+    }
+}
+
+/// Half of the memory of the machine or its container, and a quarter of the address space: a growing table briefly needs three times its
+/// size. `None` where the operating system does not report memory through `/proc`.
+pub fn default_memory_limit() -> Option<u64> {
+    let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024 / 2);
+    let container = number_after("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 2);
+    let address_space = number_after("/proc/self/limits", "Max address space").map(|bytes| bytes / 4);
+    [machine, container, address_space].into_iter().flatten().min()
+}
+
+/// The resident memory of this process, where the operating system reports it through `/proc`.
+pub fn resident_bytes() -> Option<u64> {
+    number_after("/proc/self/status", "VmRSS:").map(|kilobytes| kilobytes * 1024)
+}
+
+/// The number after `label` at the start of a line of the file; `None` for a word such as `unlimited`.
+fn number_after(path: &str, label: &str) -> Option<u64> {
+    read_to_string(path).ok()?.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
+}
