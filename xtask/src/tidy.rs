@@ -31,9 +31,10 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 250;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 25] = [
-    ("core", &[]),
-    ("syntax", &[]),
+const ARROWS: [(&str, &[&str]); 26] = [
+    ("builtins", &[]),
+    ("core", &["heardof-builtins"]),
+    ("syntax", &["heardof-builtins"]),
     ("macros", &["heardof-syntax"]),
     ("reader", &["heardof-core", "heardof-syntax"]),
     ("heardof", &["heardof-core", "heardof-macros", "heardof-cli"]),
@@ -45,7 +46,16 @@ const ARROWS: [(&str, &[&str]); 25] = [
     ("certify", &[]),
     (
         "campaign",
-        &["heardof-core", "heardof-algorithms", "heardof-reader", "heardof-check", "heardof-prove", "heardof-certify", "heardof-sim"],
+        &[
+            "heardof-builtins",
+            "heardof-core",
+            "heardof-algorithms",
+            "heardof-reader",
+            "heardof-check",
+            "heardof-prove",
+            "heardof-certify",
+            "heardof-sim",
+        ],
     ),
     ("node", &["heardof-core"]),
     ("net", &["heardof-core", "heardof-node"]),
@@ -181,8 +191,7 @@ fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// The dependencies of a manifest on crates of the project, against those allowed; core and macros may depend on nothing of ours, core
-/// on nothing at all.
+/// The dependencies of a manifest on crates of the project, against those allowed; core has no third-party dependency.
 fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
     let mut section = "";
     let mut findings = vec![];
@@ -196,7 +205,7 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
         }
         let ours = name.starts_with("heardof");
         let core = file.starts_with("crates/core/");
-        if (ours && !allowed.contains(&name)) || core {
+        if (ours || core) && !allowed.contains(&name) {
             findings.push(Finding { file: file.into(), line: k + 1, what: format!("ARCHITECTURE.md allows no dependency on `{name}`") });
         }
     }

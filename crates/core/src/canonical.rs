@@ -4,8 +4,8 @@
 //! Worked example: `Some(p1)` of sort `Option<Pid>` is `01 01 00`: it is there, and a process id has two bytes.
 
 use crate::datum::{Datum, Sort};
-use crate::machine::{Compiled, Interpreted, Machine, Stuck};
-use crate::value::{Value, digest_bytes, encode_len};
+use crate::semantics::Stuck;
+use crate::value::{Value, encode_len};
 
 /// Appends the bytes of `datum`, whose sort is `sort`.
 pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck> {
@@ -55,21 +55,6 @@ pub(crate) fn width(word: &str) -> Option<usize> {
         "u32" | "i32" => Some(4),
         "u64" | "i64" => Some(8),
         _ => None,
-    }
-}
-
-pub(crate) fn digest(datum: &Datum, sort: &Sort) -> Result<u64, Stuck> {
-    let mut bytes = vec![];
-    encode(datum, sort, &mut bytes)?;
-    Ok(digest_bytes(&bytes))
-}
-
-impl Compiled for Interpreted {
-    fn digest_state(&self, state: &Datum) -> Result<u64, Stuck> {
-        digest(state, &self.algorithm().state)
-    }
-    fn digest_message(&self, k: usize, message: &Datum) -> Result<u64, Stuck> {
-        digest(message, &self.algorithm().rounds[k].message)
     }
 }
 

@@ -2,8 +2,7 @@
 //!
 //! The attributes `#[process]`, `#[round]`, `#[spec]`, `#[problem]` and `#[pure]` write, next to the untouched Rust item, the same
 //! item as text in the form of [`text`]. [`describe`](crate::describe()) parses these texts, infers sorts ([`sorts`]) and returns one
-//! [`Algorithm`]. Its readers are the interpreter ([`Interpreted`](crate::Interpreted)), the mutation generator, the checker's analysis of the text, the
-//! printer in the papers' notation ([`explain`]) and the prover.
+//! [`Algorithm`]. This is the stable input format. The tools resolve it to a typed program (the hidden module `typed`) and read that.
 //!
 //! The IR is plain data: `Eq`, `Hash`, and what [`text::print`] prints parses back to the same tree.
 //!
@@ -19,7 +18,9 @@
 //! (if@7:9 (op > (op * 2 (method len mailbox)) (method n ctx)) (set (field p vote) (variant Some v)) (unit))
 //! ```
 
+pub(crate) mod ascription;
 mod bare;
+pub(crate) mod encoding;
 pub mod explain;
 #[cfg(test)]
 pub(crate) mod sample;

@@ -1,7 +1,7 @@
 //! The Heard-Of model (CBS09), executable.
 //!
 //! Processes run in lock-step through communication-closed rounds: `send`, then `update` on what was heard. An adversary chooses which
-//! processes each process hears. This crate is the semantics and nothing else: no dependency, no clock, no thread, no socket.
+//! processes each process hears. This crate is the semantics and nothing else: no third-party dependency, no clock, no thread, no socket.
 //!
 //! * [`process`]: the traits an algorithm implements; [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees; [`spec`]: how it is registered
@@ -24,10 +24,13 @@ mod parse;
 mod pid;
 pub mod process;
 pub mod program;
+mod semantics;
 mod set;
 pub mod spec;
 pub mod system;
 pub mod trace;
+#[doc(hidden)]
+pub mod typed;
 pub mod value;
 mod word;
 

@@ -1,10 +1,10 @@
-//! The text of an algorithm as a program: it is resolved once and then runs at each step.
+//! The evaluator: it compiles the typed program once, and runs it at each step.
 //!
 //! * [`Program`] is a [`Machine`](crate::Machine), so a text is checked and replayed by it; a text that was never compiled runs in a node and in
 //!   the simulator as [`TextProcess`], one process type for all algorithms
 //! * `resolve` makes `code` of the text, `run` runs it; `value` is what it computes with, `format` how that is written
 //!
-//! The tree walker ([`Interpreted`](crate::Interpreted)) is its simple twin: the tests compare both with compiled code, call by call.
+//! The tests and the campaign compare it with compiled Rust, call by call.
 //!
 //! Worked example. `Program::new(&algorithm)` of One-Third Rule, made permanent and put in force, decides as the compiled algorithm does:
 //!
@@ -16,25 +16,33 @@
 mod answer;
 mod code;
 mod format;
+mod fragment;
 mod machine;
+mod parts;
 mod process;
 mod resolve;
 mod run;
 mod step;
 mod subject;
+#[cfg(test)]
+mod tests;
 mod value;
 
+#[doc(hidden)]
+pub use fragment::Fragment;
 pub use process::{InForce, TextRound, TextRounds};
 pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};
 pub use value::AnyValue;
 
 use crate::ir::sorts::SortError;
-use crate::ir::{self, Algorithm, ExprNode, Speaks};
+use crate::ir::{Algorithm, Speaks};
 use crate::process::{Faults, Progress};
+use crate::typed::{Effects, Typed};
 use crate::value::digest_bytes;
 use crate::{Mailbox, Outbox, Phase, Pid};
+use code::Routine;
 use format::Format;
-use resolve::{Binding, Param, Resolver, Routine};
+use resolve::{Binding, Param, Resolver};
 use run::{Frame, Sight};
 use std::sync::atomic::{AtomicU64, Ordering};
 use step::{Step, Surroundings, wrong};
@@ -45,7 +53,7 @@ use subject::Subjects;
 pub struct Program {
     /// Tells it from all others of this process.
     number: u64,
-    algorithm: Algorithm,
+    typed: Typed,
     init: Routine,
     halted: Option<Routine>,
     coordinator: Option<Routine>,
@@ -76,24 +84,23 @@ impl Program {
     /// # Errors
     /// If the sorts of its text do not fit.
     pub fn new(algorithm: &Algorithm) -> Result<Program, SortError> {
-        let mut resolver = Resolver::new(algorithm)?;
+        let typed = Typed::new(algorithm)?;
+        let (mut resolver, coordinator) = Resolver::new(&typed);
         let (process, context, mailbox) = (Param::Known(Binding::Process), Param::Known(Binding::Context), Param::Known(Binding::Mailbox));
-        let init = resolver.routine(&algorithm.init, &[Param::Value, context.clone()]);
-        let halted = algorithm.halted.as_ref().map(|f| resolver.routine(f, std::slice::from_ref(&process)));
-        let coordinator = algorithm.coordinator.as_ref().map(|f| resolver.routine(f, &[Param::Value, Param::Value, PARAMETERS]));
-        resolver.with_coordinator(coordinator.as_ref());
-        let faults = algorithm.faults.as_ref().map(|f| resolver.routine(f, &[PARAMETERS]));
+        let init = resolver.function(&typed.init, &[Param::Value, context.clone()]);
+        let halted = typed.halted.as_ref().map(|f| resolver.function(f, std::slice::from_ref(&process)));
+        let faults = typed.faults.as_ref().map(|f| resolver.function(f, &[PARAMETERS]));
         let mut rounds = vec![];
-        for round in &algorithm.rounds {
+        for round in &typed.rounds {
             rounds.push(RoundProgram {
-                send: resolver.routine(&round.send, &[process.clone(), context.clone()]),
-                update: resolver.routine(&round.update, &[Param::Value, mailbox.clone(), context.clone()]),
-                ready: round.ready.as_ref().map(|f| resolver.routine(f, &[process.clone(), mailbox.clone(), context.clone()])),
+                send: resolver.function(&round.send, &[process.clone(), context.clone()]),
+                update: resolver.function(&round.update, &[Param::Value, mailbox.clone(), context.clone()]),
+                ready: round.ready.as_ref().map(|f| resolver.function(f, &[process.clone(), mailbox.clone(), context.clone()])),
                 message: Format::of(&round.message),
-                may_block: may_block(algorithm, round),
+                may_block: round.ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)),
             });
         }
-        let specs = algorithm.specs.iter().map(|spec| resolver.routine(&spec.function, speaks_of(spec.speaks))).collect();
+        let specs = typed.specs.iter().map(|spec| resolver.function(&spec.function, subjects_of(spec.speaks))).collect();
         static NEXT: AtomicU64 = AtomicU64::new(0);
         Ok(Program {
             number: NEXT.fetch_add(1, Ordering::Relaxed),
@@ -103,14 +110,20 @@ impl Program {
             faults,
             rounds,
             specs,
-            helpers: resolver.into_helpers(),
+            helpers: resolver.helpers,
             state: Format::of(&algorithm.state),
             parameters: Format::of(&algorithm.parameters),
             request: Format::of(&algorithm.request),
             input: Format::of(&algorithm.input),
             outputs: algorithm.fields.iter().enumerate().filter(|(_, field)| field.output).map(|(k, _)| k).collect(),
-            algorithm: algorithm.clone(),
+            typed,
         })
+    }
+
+    /// The typed program that it runs. **No stable API.**
+    #[doc(hidden)]
+    pub fn typed(&self) -> &Typed {
+        &self.typed
     }
 
     fn init_of(&self, input: AnyValue, ctx: &Surroundings) -> Step<AnyValue> {
@@ -125,7 +138,7 @@ impl Program {
     fn coordinator_of(&self, phase: Phase, n: usize, parameters: &AnyValue) -> Step<Pid> {
         let Some(coordinator) = &self.coordinator else { return Ok(phase.rotate(n)) };
         Frame::run(self, Sight { parameters: Some(parameters), ..Sight::default() }, |frame| {
-            run::pid(&frame.start(coordinator, [AnyValue::phase(phase), AnyValue::nat(n as u64)])?)
+            parts::pid(&frame.start(coordinator, [AnyValue::phase(phase), AnyValue::nat(n as u64)])?)
         })
     }
 
@@ -144,12 +157,12 @@ impl Program {
 
     /// Whether there are outputs, and all of them are there.
     fn is_settled(&self, state: &AnyValue) -> bool {
-        run::fields(state).is_ok_and(|fields| !self.outputs.is_empty() && self.outputs.iter().all(|k| fields[*k].is_some()))
+        parts::fields(state).is_ok_and(|fields| !self.outputs.is_empty() && self.outputs.iter().all(|k| fields[*k].is_some()))
     }
 
     fn digest_outputs(&self, state: &AnyValue) -> u64 {
         let mut bytes = vec![];
-        if let (Format::Struct(_, _, formats), Ok(fields)) = (&self.state, run::fields(state)) {
+        if let (Format::Struct(_, _, formats), Ok(fields)) = (&self.state, parts::fields(state)) {
             self.outputs.iter().for_each(|k| formats[*k].encode(&fields[*k], &mut bytes));
         }
         digest_bytes(&bytes)
@@ -186,25 +199,12 @@ impl Program {
 const PARAMETERS: Param = Param::Known(Binding::Parameters);
 
 /// What the arguments of a specification function are.
-fn speaks_of(speaks: Speaks) -> &'static [Param] {
-    const SYSTEM: Param = Param::Known(Binding::System(0));
-    const HEARD: Param = Param::Known(Binding::Heard(0));
+fn subjects_of(speaks: Speaks) -> &'static [Param] {
+    const FIRST: Param = Param::Known(Binding::Subject(0));
     match speaks {
-        Speaks::State => &[SYSTEM],
-        Speaks::Step => &[SYSTEM, Param::Known(Binding::System(1))],
-        Speaks::Heard => &[HEARD],
-        Speaks::StateHeard => &[SYSTEM, HEARD],
-        Speaks::HeardTwice => &[HEARD, Param::Known(Binding::Heard(1))],
+        Speaks::State | Speaks::Heard => &[FIRST],
+        Speaks::StateHeard => &[FIRST, FIRST],
+        Speaks::Step | Speaks::HeardTwice => &[FIRST, Param::Known(Binding::Subject(1))],
         Speaks::Size => &[Param::Value, PARAMETERS],
     }
-}
-
-/// Whether `ready` could answer `Block` or `Sync`, as `#[round]` reads it off the text: it names one of them, or calls a helper that might.
-fn may_block(algorithm: &Algorithm, round: &ir::Round) -> bool {
-    let waits = |node: &ExprNode| match node {
-        ExprNode::Variant(name, _) => name == "Progress::Block" || name == "Progress::Sync",
-        ExprNode::Call(name, _) => algorithm.function(name).is_some(),
-        _ => false,
-    };
-    round.ready.as_ref().is_some_and(|ready| ready.body.as_ref().map_or(true, |body| body.any(&|e| waits(&e.node))))
 }

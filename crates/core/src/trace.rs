@@ -50,7 +50,7 @@ pub fn algorithm_name<P: Process>() -> String {
 /// there is one, so that a changed `update` is another algorithm.
 pub fn fingerprint<P: Process>(text: &str) -> u64 {
     let shape = (P::sort(), P::Input::sort(), P::Parameters::sort(), P::Rounds::names(), P::Rounds::messages());
-    digest_bytes(format!("{} {shape:?} {text}", algorithm_name::<P>()).as_bytes())
+    digest_bytes(format!("{} {} {text}", algorithm_name::<P>(), crate::ir::encoding::canonical(&shape)).as_bytes())
 }
 
 /// Whose recording it is.

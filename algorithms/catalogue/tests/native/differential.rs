@@ -1,4 +1,4 @@
-//! Native code and text mean the same: every function of every algorithm, compiled, as a program and interpreted, on the same arguments. The wrong
+//! Native code and text mean the same: every function of every algorithm, compiled and evaluated, on the same arguments. The wrong
 //! variants are wrong in both.
 //!
 //! * For n ≤ 3, with values 0..3, phases 0 and 1, and parameters up to n: `init`, `halted`, `coordinator` and `faults` on all arguments;
@@ -18,7 +18,7 @@ use heardof_check::{Options, check};
 use heardof_core::Program;
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, ExprNode};
-use heardof_core::machine::{Compiled, Interpreted, Machine};
+use heardof_core::machine::{Compiled, Machine};
 
 /// Cases of one function at one size before random ones are taken.
 const BUDGET: u64 = 20_000;
@@ -27,15 +27,13 @@ const EXHAUSTIVE: u64 = 100_000_000;
 /// Random arguments for a specification function, beside those that differ in what it reads.
 const BESIDE: u64 = 2_000;
 
-/// What runs a text: the program that is made of it, and the tree walker.
-fn machines_of(text: &Algorithm) -> [Box<dyn Machine>; 2] {
-    [Box::new(Program::new(text).expect("its sorts fit")), Box::new(Interpreted::new(text.clone()))]
+fn evaluator(text: &Algorithm) -> Box<dyn Machine> {
+    Box::new(Program::new(text).expect("its sorts fit"))
 }
 
 /// Compares, or fails with the mismatch; the same command finds it again.
 fn compare(machines: &[&dyn Machine], sizes: &[usize], limits: Limits) -> Report {
-    let pairs_of =
-        |n: &usize| machines.iter().flat_map(|m| machines_of(m.algorithm()).map(|text| Pair::new(*m, text, *n))).collect::<Vec<_>>();
+    let pairs_of = |n: &usize| machines.iter().map(|m| Pair::new(*m, evaluator(m.algorithm()), *n)).collect::<Vec<_>>();
     let pairs: Vec<Pair<'_>> = sizes.iter().flat_map(pairs_of).collect();
     let cases: Vec<_> = pairs.iter().flat_map(|p| p.cases(limits)).collect();
     run(&cases).unwrap_or_else(|mismatch| panic!("{mismatch}\ncargo test -p heardof-catalogue --test native"))
@@ -64,9 +62,7 @@ fn with_maps() {
             assert!(report.violations.is_empty(), "{name}");
             report.figures.iter().map(|f| (f.n, f.parameters.clone(), f.states, f.successors, f.depth, f.good_phases)).collect::<Vec<_>>()
         };
-        for text in machines_of(native.algorithm()) {
-            assert_eq!(figures(&**native), figures(&*text), "{name}");
-        }
+        assert_eq!(figures(&**native), figures(&*evaluator(native.algorithm())), "{name}");
         compared.push(name.clone());
     }
     assert!(compared.iter().any(|name| name == "vector_consensus"), "{compared:?}");
@@ -113,13 +109,8 @@ fn mismatch(name: &str, change: impl FnOnce(&mut Algorithm)) -> String {
     let native: &dyn Machine = &**right.iter().find(|m| m.algorithm().name == name).expect("the algorithm is in the sample");
     let mut text = native.algorithm().clone();
     change(&mut text);
-    let found = machines_of(&text).map(|text| {
-        let pair = Pair::new(native, text, 2);
-        run(&pair.cases(Limits { rounds: BUDGET, read: BUDGET, any: 0 })).expect_err("a changed text passed as the original")
-    });
-    assert_eq!(found[0], found[1], "both machines run the text");
-    let [found, _] = found;
-    found
+    let pair = Pair::new(native, evaluator(&text), 2);
+    run(&pair.cases(Limits { rounds: BUDGET, read: BUDGET, any: 0 })).expect_err("a changed text passed as the original")
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod describe;
 mod enforced;
 mod explain;
+mod fingerprints;
 mod mutants;
 mod published;
 mod transfer;

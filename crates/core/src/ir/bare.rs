@@ -1,6 +1,7 @@
 //! When two texts are the same.
 
-use super::{Algorithm, Function, Pos};
+use super::encoding::canonical;
+use super::{Algorithm, Function, Pos, ascription};
 use crate::value::digest_bytes;
 
 impl Algorithm {
@@ -31,18 +32,14 @@ impl Algorithm {
     /// a cluster goes on when there is one more invariant.
     pub fn fingerprint(&self) -> u64 {
         let running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
-        digest_bytes(shown(&running).as_bytes())
+        // Written types are left out, because stored recordings and running clusters know the fingerprint without them.
+        digest_bytes(canonical(&ascription::erased(&running).unwrap_or(running)).as_bytes())
     }
 
     /// A digest of the algorithm and of what is claimed of it: what was found out about one holds of all that have the same.
     pub fn digest(&self) -> u64 {
-        digest_bytes(shown(&self.bare()).as_bytes())
+        digest_bytes(canonical(&self.bare()).as_bytes())
     }
-}
-
-/// All of it but `transferable`, which came later: recordings, running clusters and what was found out know an algorithm by the digest without.
-fn shown(algorithm: &Algorithm) -> String {
-    format!("{algorithm:?}").replace(&format!(", transferable: {}", algorithm.transferable), "")
 }
 
 #[cfg(test)]
@@ -74,11 +71,13 @@ mod tests {
     }
 
     #[test]
-    fn digests_are_those_from_before_outputs_could_stay() {
-        let plain = algorithm();
+    fn transferability_and_written_types_leave_the_fingerprint_unchanged() {
+        let plain = with("(fn update (p mailbox ctx) (op + 1 2))", "");
         let kept = Algorithm { transferable: false, ..plain.clone() };
-        assert!(!shown(&plain).contains("transferable"));
         assert_eq!((plain.fingerprint(), plain.digest()), (kept.fingerprint(), kept.digest()));
+        let narrow = with("(fn update (p mailbox ctx) (op + (ascribe \"u8\" 1) 2))", "");
+        assert_eq!(plain.fingerprint(), narrow.fingerprint());
+        assert_ne!(plain.digest(), narrow.digest());
     }
 
     #[test]

@@ -44,7 +44,8 @@ pub(super) fn of_values(v: Sort) -> Algorithm {
         coordinator: None,
         faults: None,
         rounds: vec![round],
-        functions: parse_functions("(fn vote_of (self) (field self vote)) (fn half (n) (op / n 2))").expect("functions"),
+        functions: parse_functions("(fn vote_of (self) (field self vote)) (fn half (n) (ascribe \"usize\" (op / n 2)))")
+            .expect("functions"),
         specs: vec![],
         problems: vec![],
     }

@@ -12,21 +12,27 @@ mod data;
 mod exhaustive;
 mod methods;
 mod numbers;
+pub(crate) mod resolution;
 #[cfg(test)]
 mod tests;
 mod ty;
 pub mod typing;
+mod written;
 
+use super::ascription::{self, Ascription};
 use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind};
 use crate::datum::Sort;
-use std::collections::BTreeMap;
+use heardof_builtins::{Builtin, Owner};
+use resolution::{Callee, Resolution};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use ty::Solver;
 use typing::Signature;
+use written::Generics;
 
 pub use ty::Ty;
 
-pub(super) use numbers::{calculates, numbers};
+pub(crate) use numbers::calculates;
 
 /// The sorts of a text do not fit.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -47,60 +53,73 @@ impl fmt::Display for SortError {
 
 impl std::error::Error for SortError {}
 
-/// Infers every sort of `algorithm` and writes the sorts of closure parameters into the closures.
+/// Infers every sort of `algorithm` and writes the sorts of closure parameters into the closures. If the written types of `let`
+/// statements, literals and helpers decide nothing, they are removed.
 pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
-    let mut solved = solve(algorithm, false)?.lambdas.into_iter();
-    for function in algorithm.all_functions_mut() {
-        if let Ok(body) = &mut function.body {
-            body.walk_mut(&mut |e| {
-                if let ExprNode::Lambda(l) = &mut e.node {
-                    l.sorts = solved.next().expect("inference meets every closure once, in the order of `walk_mut`");
-                }
-            });
+    let inference = solve(algorithm)?;
+    let mut sorts = vec![];
+    visit(algorithm, &mut |e| {
+        if let ExprNode::Lambda(closure) = &e.node {
+            // These sorts are part of the fingerprint, in which an unconstrained integer is `usize`.
+            let sort = |ty| inference.solver.sort(&inference.solver.settled_with(ty, &Ty::Nat), &inference.structs).unwrap_or(Sort::Unit);
+            sorts.push(inference.resolution.parameters(closure).iter().map(sort).collect());
         }
+    });
+    if let Some(erased) = ascription::erased(algorithm)
+        && resolve(&erased).is_ok_and(|without| types(&erased, &without) == types(algorithm, &inference.finish()))
+    {
+        *algorithm = erased;
+    }
+    let mut sorts = sorts.into_iter();
+    for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+        body.walk_mut(&mut |e| {
+            if let ExprNode::Lambda(closure) = &mut e.node {
+                closure.sorts = sorts.next().expect("both walks meet the closures in the same order");
+            }
+        });
     }
     Ok(())
 }
 
 /// The sorts that some part of the text compares by order (`<`, `min`, `most_often`, `max_by_key`, ..), equality aside.
 pub fn ordered(algorithm: &Algorithm) -> Result<Vec<Sort>, SortError> {
-    Ok(solve(algorithm, false)?.ordered)
+    Ok(resolve(algorithm)?.ordered)
 }
 
-/// The types of all expressions but closures, in the order of [`Expr::walk`] over [`Algorithm::all_functions`].
-pub(crate) fn types(algorithm: &Algorithm) -> Result<Vec<Ty>, SortError> {
-    Ok(solve(algorithm, true)?.types)
+/// The types of all expressions of `algorithm`, and what its names refer to.
+pub(crate) fn resolve(algorithm: &Algorithm) -> Result<Resolution<'_>, SortError> {
+    Ok(solve(algorithm)?.finish())
 }
 
-struct Solved {
-    lambdas: Vec<Vec<Sort>>,
-    ordered: Vec<Sort>,
-    numbers: numbers::Numbers,
-    types: Vec<Ty>,
+/// The functions that an algorithm can call.
+pub(crate) fn callable(algorithm: &Algorithm) -> impl Iterator<Item = &Function> {
+    algorithm.functions.iter().chain(algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function))
 }
 
-/// `with_types`: whether the types of all expressions are wanted, too.
-fn solve(algorithm: &Algorithm, with_types: bool) -> Result<Solved, SortError> {
+fn visit<'a>(algorithm: &'a Algorithm, visit: &mut dyn FnMut(&'a Expr)) {
+    algorithm.all_functions().filter_map(|f| f.body.as_ref().ok()).for_each(|body| body.walk(visit));
+}
+
+/// The types of all expressions but the ascriptions, in order. As text, in which all unknowns are equal.
+fn types(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<String> {
+    let mut types = vec![];
+    visit(algorithm, &mut |e| types.extend(resolution.ty(e).filter(|_| Ascription::of(&e.node).is_none()).map(Ty::to_string)));
+    types
+}
+
+fn solve(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
     let mut inference = Inference::new(algorithm);
-    inference.types = with_types.then(Vec::new);
     inference.all(algorithm)?;
     inference.settle()?;
-    let numbers = inference.numbers()?;
-    let solver = &inference.solver;
-    let sort = |ty: &Ty| solver.sort(ty, &inference.structs).unwrap_or(Sort::Unit);
-    let ordered = inference.demands.iter().filter(|d| d.is == Demand::Order);
-    let mut ordered: Vec<Sort> = ordered.filter_map(|d| solver.sort(&d.of, &inference.structs)).collect();
-    ordered.sort();
-    ordered.dedup();
-    let lambdas = inference.lambdas.iter().map(|params| params.iter().map(sort).collect()).collect();
+    inference.check_aliases()?;
+    inference.check_literals()?;
     for (param, function, at) in &inference.ranged {
-        if solver.sort(param, &inference.structs).is_none() {
+        if inference.solver.sort(param, &inference.structs).is_none() {
             let message = "the sort of the values quantified over is not known; write it on the closure: `|v: &V|`".to_string();
             return Err(SortError { function: function.clone(), at: *at, message });
         }
     }
-    let types = inference.types.iter().flatten().map(|ty| solver.settled(ty)).collect();
-    Ok(Solved { lambdas, ordered, numbers, types })
+    Ok(inference)
 }
 
 /// An argument of a method: a value, or a closure with parameters and result.
@@ -131,11 +150,12 @@ struct Demanded {
     at: Pos,
 }
 
-/// A method call that waits for its receiver to be known.
-struct Pending {
-    name: String,
+/// A method call or field access that waits for its receiver to be known.
+struct Pending<'a> {
+    name: &'a str,
     receiver: Ty,
-    args: Vec<Arg>,
+    /// The call and its arguments; `None` for a field.
+    call: Option<(&'a Expr, Vec<Arg>)>,
     result: Ty,
     function: String,
     at: Pos,
@@ -150,20 +170,23 @@ struct Inference<'a> {
     request: Ty,
     /// The functions that texts may call, by name.
     signatures: BTreeMap<String, Signature>,
+    /// Those of them that take `self`.
+    methods: BTreeSet<String>,
     vars: Vec<(&'a str, Ty)>,
     function: String,
     at: Pos,
-    pending: Vec<Pending>,
-    lambdas: Vec<Vec<Ty>>,
+    pending: Vec<Pending<'a>>,
     demands: Vec<Demanded>,
     ranged: Vec<(Ty, String, Pos)>,
     /// Every `match`: its arms, and the sort of what they take apart.
     matches: Vec<(&'a [Arm], Ty, String, Pos)>,
     /// What was wrong in statements that were passed over; `None` if the first error ends it.
     passed: Option<Vec<SortError>>,
-    numbers: numbers::Noted,
-    /// The types of the expressions met so far, if they are wanted: parents first.
-    types: Option<Vec<Ty>>,
+    literals: Vec<(u64, Ty, String, Pos)>,
+    /// The unknowns that stand for written names which inference does not know, with those names.
+    opaque: Vec<(Ty, String)>,
+    /// The result so far; its types still contain unknowns.
+    resolution: Resolution<'a>,
 }
 
 type Inferred<T> = Result<T, SortError>;
@@ -195,13 +218,13 @@ impl<'a> Inference<'a> {
         sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message)).for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
         let mut signatures = BTreeMap::new();
-        let helpers = algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function);
-        for f in algorithm.functions.iter().chain(helpers) {
+        for f in callable(algorithm) {
             let params = f.params.iter().map(|p| if p == "self" { Ty::of(&algorithm.state) } else { solver.fresh() }).collect();
             signatures.insert(f.name.clone(), Signature { generics: vec![], params, result: solver.fresh() });
         }
         Inference {
             generics: algorithm.generics.iter().map(|(name, _, sort)| (name.clone(), sort.clone())).collect(),
+            methods: callable(algorithm).filter(|f| f.params.first().is_some_and(|p| p == "self")).map(|f| f.name.clone()).collect(),
             ..Self::around([&algorithm.state, &algorithm.parameters, &algorithm.request], solver, structs, signatures)
         }
     }
@@ -220,19 +243,30 @@ impl<'a> Inference<'a> {
             state: Ty::of(state),
             parameters: Ty::of(parameters),
             request: Ty::of(request),
+            methods: signatures.keys().cloned().collect(),
             signatures,
             vars: vec![],
             function: String::new(),
             at: Pos::default(),
             pending: vec![],
-            lambdas: vec![],
             demands: vec![],
             ranged: vec![],
             matches: vec![],
             passed: None,
-            numbers: Default::default(),
-            types: None,
+            literals: vec![],
+            opaque: vec![],
+            resolution: Resolution::default(),
         }
+    }
+
+    fn finish(self) -> Resolution<'a> {
+        let Inference { solver, structs, demands, literals, mut resolution, .. } = self;
+        let types = resolution.types.values_mut().chain(resolution.binders.values_mut());
+        types.chain(resolution.closures.values_mut().flatten()).for_each(|ty| *ty = solver.settled(ty));
+        let ordered = demands.iter().filter(|d| d.is == Demand::Order).filter_map(|d| solver.sort(&d.of, &structs));
+        resolution.ordered = ordered.collect::<BTreeSet<Sort>>().into_iter().collect();
+        resolution.literals = literals.iter().map(|(_, ty, ..)| solver.settled(ty)).collect();
+        Resolution { structs, ..resolution }
     }
 
     /// Every function, in the order of [`Algorithm::all_functions`].
@@ -263,7 +297,11 @@ impl<'a> Inference<'a> {
         }
         for spec in &a.specs {
             let params = match (&spec.kind, spec.speaks) {
-                (SpecKind::Helper, _) => self.signatures[&spec.function.name].params.clone(),
+                (SpecKind::Helper, _) => {
+                    let Signature { params, result, .. } = self.signatures[&spec.function.name].clone();
+                    self.unify(&result, &Ty::Bool)?;
+                    params
+                }
                 (_, Speaks::State) => vec![Ty::System],
                 (_, Speaks::Step) => vec![Ty::System, Ty::System],
                 (_, Speaks::Heard) => vec![Ty::HeardOf],
@@ -283,9 +321,27 @@ impl<'a> Inference<'a> {
         if f.params.len() != params.len() {
             return self.fail(format!("{} parameters expected, found {}", params.len(), f.params.len()));
         }
-        self.vars = f.params.iter().map(String::as_str).zip(params).collect();
+        self.vars.clear();
+        f.params.iter().zip(params).for_each(|(name, ty)| self.bind(name, ty));
         let ty = self.expr(body)?;
         if result == Ty::Unit { Ok(()) } else { self.unify(&ty, &result) }
+    }
+
+    fn bind(&mut self, name: &'a str, ty: Ty) {
+        self.resolution.binders.insert(name.as_ptr(), ty.clone());
+        self.vars.push((name, ty));
+    }
+
+    /// The innermost variable with this name: the name at its binder, and its type.
+    fn variable(&self, name: &str) -> Inferred<(&'a str, Ty)> {
+        self.vars.iter().rev().find(|(n, _)| *n == name).cloned().map_or_else(|| self.fail(format!("`{name}` is not bound")), Ok)
+    }
+
+    /// Postpones a method call or field access, and returns the unknown that stands for its type.
+    fn postpone(&mut self, name: &'a str, receiver: Ty, call: Option<(&'a Expr, Vec<Arg>)>) -> Ty {
+        let result = self.solver.fresh();
+        self.pending.push(Pending { name, receiver, call, result: result.clone(), function: self.function.clone(), at: self.at });
+        result
     }
 
     fn fail<T>(&self, message: impl Into<String>) -> Inferred<T> {
@@ -312,13 +368,16 @@ impl<'a> Inference<'a> {
             for call in waiting {
                 (self.function, self.at) = (call.function.clone(), call.at);
                 let receiver = self.solver.resolve(&call.receiver);
-                match receiver {
-                    Ty::Var(_) => self.pending.push(call),
-                    receiver => {
-                        let ty = self.method(&call.name, &receiver, &call.args).and_then(|ty| self.unify(&ty, &call.result));
-                        self.pass_over(ty)?;
-                    }
+                if self.must_wait(&receiver, call.name) {
+                    self.pending.push(call);
+                    continue;
                 }
+                let ty = match &call.call {
+                    Some((e, args)) => self.method(e, call.name, &receiver, args),
+                    None => self.field(&receiver, call.name),
+                };
+                let fits = ty.and_then(|ty| self.unify(&ty, &call.result));
+                self.pass_over(fits)?;
             }
             if self.pending.is_empty() {
                 return Ok(());
@@ -336,29 +395,30 @@ impl<'a> Inference<'a> {
         if e.at != Pos::default() {
             self.at = e.at;
         }
-        let place = self.numbers.place(&e.node);
-        let typed = self.types.as_mut().map(|types| {
-            types.push(Ty::Unit);
-            types.len() - 1
-        });
-        let ty = self.node(&e.node)?;
-        self.numbers.note(place, &ty);
-        if let (Some(types), Some(typed)) = (&mut self.types, typed) {
-            types[typed] = ty.clone();
-        }
+        let ty = self.node(e)?;
+        self.resolution.types.insert(e, ty.clone());
         self.at = outer;
         Ok(ty)
     }
 
-    fn node(&mut self, node: &'a ExprNode) -> Inferred<Ty> {
-        Ok(match node {
+    /// Whether the meaning of `receiver.name` depends on a type that is still unknown. All integer types share `min` and `max`.
+    fn must_wait(&self, receiver: &Ty, name: &str) -> bool {
+        matches!(receiver, Ty::Var(_)) && !(self.solver.is_integer(receiver) && Builtin::find(Owner::Value, name).is_some())
+    }
+
+    fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {
+        if let Some((ascription, inner)) = Ascription::of(&e.node) {
+            return self.ascribed(ascription, inner);
+        }
+        Ok(match &e.node {
             ExprNode::Nat(k) => self.literal(*k),
             ExprNode::Bool(_) => Ty::Bool,
             ExprNode::Unit => Ty::Unit,
-            ExprNode::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
-                Some((_, ty)) => ty.clone(),
-                None => return self.fail(format!("`{name}` is not bound")),
-            },
+            ExprNode::Var(name) => {
+                let (binder, ty) = self.variable(name)?;
+                self.resolution.uses.insert(e, binder.as_ptr());
+                ty
+            }
             ExprNode::Field(of, name) => {
                 let of = self.expr(of)?;
                 self.field(&of, name)?
@@ -371,19 +431,14 @@ impl<'a> Inference<'a> {
             }
             ExprNode::Call(name, args) => {
                 let args = self.args(args)?;
-                self.call(name, &args)?
+                self.call(e, name, &args)?
             }
             ExprNode::Method(name, receiver, args) => {
                 let receiver = self.expr(receiver)?;
                 let args = self.args(args)?;
                 match self.solver.resolve(&receiver) {
-                    Ty::Var(_) => {
-                        let result = self.solver.fresh();
-                        let (function, at) = (self.function.clone(), self.at);
-                        self.pending.push(Pending { name: name.clone(), receiver, args, result: result.clone(), function, at });
-                        result
-                    }
-                    receiver => self.method(name, &receiver, &args)?,
+                    receiver if self.must_wait(&receiver, name) => self.postpone(name, receiver, Some((e, args))),
+                    receiver => self.method(e, name, &receiver, &args)?,
                 }
             }
             ExprNode::Op(op, a, b) => {
@@ -471,19 +526,14 @@ impl<'a> Inference<'a> {
     }
 
     fn closure(&mut self, l: &'a Lambda) -> Inferred<Arg> {
-        let place = self.lambdas.len();
-        self.lambdas.push(vec![]);
         let scope = self.vars.len();
         let mut params = vec![];
         for (pat, written) in &l.params {
-            let ty = self.solver.fresh();
-            if let Some(written) = written.as_deref().and_then(|w| ty::written(w, &self.generics, &self.structs)) {
-                self.unify(&ty, &written)?;
-            }
+            let ty = self.written(written.as_deref().unwrap_or("_"), Generics::Instantiated)?;
             self.pattern(pat, &ty)?;
             params.push(ty);
         }
-        self.lambdas[place].clone_from(&params);
+        self.resolution.closures.insert(l, params.clone());
         let result = self.expr(&l.body)?;
         self.vars.truncate(scope);
         Ok(Arg::Closure(params, result))

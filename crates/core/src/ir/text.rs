@@ -10,11 +10,13 @@
 //!           | (struct NAME ((FIELD EXPR)*)) | (struct NAME ((FIELD EXPR)*) EXPR)        the second has a base: `..base`
 //!           | (variant NAME ((FIELD EXPR)*))                                            FIELD is 0, 1, .. for tuple-like ones
 //!           | (if EXPR EXPR EXPR) | (letc PAT EXPR) | (match EXPR ARM*) | (block EXPR*) | (let PAT EXPR) | (set EXPR EXPR)
+//!           | (ascribe STRING EXPR) | (ascribe-variable NAME STRING EXPR)               written types; calls with reserved names
 //! ARM      := (arm PAT EXPR) | (arm PAT EXPR EXPR)                                      the second has a guard: pattern, guard, body
 //! PARAM    := PAT | (typed PAT STRING)
 //! PAT      := _ | NAT | true | false | NAME | (at NAME PAT) | (tp PAT*) | (pv NAME ((FIELD PAT)*)) | (ps NAME ((FIELD PAT)*)) | (or PAT*)
 //! ```
 
+use super::ascription::Ascription;
 use super::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 use std::fmt::{self, Write as _};
 
@@ -224,6 +226,10 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
         ("field", [e, name]) => ExprNode::Field(boxed(e)?, name.atom()?.to_string()),
         ("index", [s, i]) => ExprNode::Index(boxed(s)?, boxed(i)?),
         ("call", [name, args @ ..]) => ExprNode::Call(name.atom()?.to_string(), exprs(args)?),
+        ("ascribe", [Form::Str { text, .. }, e]) => Ascription { variable: None, written: text }.around(expr(e)?),
+        ("ascribe-variable", [name, Form::Str { text, .. }, e]) => {
+            Ascription { variable: Some(name.atom()?), written: text }.around(expr(e)?)
+        }
         ("method", [name, e, args @ ..]) => ExprNode::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?),
         ("op", [symbol, a, b]) => match Op::from_symbol(symbol.atom()?) {
             Some(op) => ExprNode::Op(op, boxed(a)?, boxed(b)?),
@@ -338,7 +344,11 @@ fn write_expr(out: &mut String, e: &Expr) {
             let _ = write!(out, " {name})");
         }
         ExprNode::Index(a, b) => list("index", &[], &[a, b]),
-        ExprNode::Call(name, es) => list("call", &[name], &es.iter().collect::<Vec<_>>()),
+        ExprNode::Call(name, _) => match Ascription::of(&e.node) {
+            Some((Ascription { variable: None, written }, inner)) => list("ascribe", &[&quote(written)], &[inner]),
+            Some((Ascription { variable: Some(name), written }, inner)) => list("ascribe-variable", &[name, &quote(written)], &[inner]),
+            None => list("call", &[name], &e.children()),
+        },
         ExprNode::Method(name, ..) => list("method", &[name], &e.children()),
         ExprNode::Op(op, a, b) => list("op", &[op.symbol()], &[a, b]),
         ExprNode::Not(e) => list("not", &[], &[e]),

@@ -1,37 +1,31 @@
-//! The word of every calculation, written into the text.
+//! The integer types of calculations, for programs that read the IR. The tools of Heardof read them from the typed program.
 //!
-//! A text says `p.x + 1` and not of which word the sum is, so that it reads like the Rust it was. Where that decides the meaning,
-//! interpreter and prover read another form of the text, in which the expression is the argument of a call that no user can write:
+//! The IR says `p.x + 1` and not which type the sum has. [`with_widths`] adds that as a call with a reserved name:
 //!
 //! ```text
-//! (op + (field p x) 1)        becomes, for x: u8,     (call "in u8" (op + (field p x) 1))
+//! (op + (field p x) 1)        becomes, for x: u8,     (ascribe "u8" (op + (field p x) 1))
 //! ```
 //!
-//! `usize` and `u64` stay as they are: numbers are theirs where nothing else is said. So for most texts there is no other form.
+//! Calculations in `usize` and `u64` stay as they are.
 
-use super::sorts::{SortError, calculates, numbers};
+use super::ascription::Ascription;
+use super::sorts::{SortError, calculates, resolve};
 use super::{Algorithm, Expr, ExprNode, Op};
 use crate::datum::Sort;
+use crate::word::WORDS;
 use std::collections::BTreeSet;
-
-/// What the name of the call begins with; the name of the word follows. Rust has no names with blanks.
-const CALL: &str = "in ";
 
 /// The text in which calculations in signed words and in words of less than 64 bits name their word; none where there are none.
 ///
 /// # Errors
 /// When the sorts of the text do not fit.
 pub fn with_widths(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
-    let numbers = numbers(algorithm)?.in_order;
-    if !numbers.iter().any(is_named) {
+    let sorts: Vec<Option<Sort>> = calculations(algorithm, usize::MAX)?.into_iter().map(|(_, sort)| sort).collect();
+    if !sorts.iter().flatten().any(is_named) {
         return Ok(None);
     }
-    let (mut wide, mut numbers) = (algorithm.clone(), numbers.into_iter());
-    for function in wide.all_functions_mut() {
-        if let Ok(body) = &mut function.body {
-            name_words(body, &mut numbers);
-        }
-    }
+    let (mut wide, mut sorts) = (algorithm.clone(), sorts.into_iter());
+    wide.all_functions_mut().filter_map(|f| f.body.as_mut().ok()).for_each(|body| name_words(body, &mut sorts));
     Ok(Some(wide))
 }
 
@@ -40,7 +34,9 @@ pub fn with_widths(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError
 /// # Errors
 /// When the sorts of the text do not fit.
 pub fn calculated(algorithm: &Algorithm) -> Result<BTreeSet<Sort>, SortError> {
-    Ok(numbers(algorithm)?.sorts)
+    let resolution = resolve(algorithm)?;
+    let results = calculations(algorithm, usize::MAX)?.into_iter().filter_map(|(_, sort)| sort);
+    Ok(resolution.literals.iter().filter_map(|ty| resolution.sort(ty)).chain(results).collect())
 }
 
 /// Whether a process may count without a practical bound: it adds in a word of 32 bits or more.
@@ -48,37 +44,40 @@ pub fn calculated(algorithm: &Algorithm) -> Result<BTreeSet<Sort>, SortError> {
 /// # Errors
 /// When the sorts of the text do not fit.
 pub fn counts_in_words(algorithm: &Algorithm) -> Result<bool, SortError> {
-    let (mut numbers, mut found) = (numbers(algorithm)?.in_order.into_iter(), false);
     // The specification comes last and changes nothing.
-    let functions = algorithm.all_functions().count() - algorithm.specs.len();
-    for body in algorithm.all_functions().take(functions).filter_map(|f| f.body.as_ref().ok()) {
-        body.walk(&mut |e| {
-            let sort = if calculates(&e.node) { numbers.next() } else { None };
-            let grows = matches!(e.node, ExprNode::Op(Op::Add | Op::Sub | Op::Mul, ..));
-            found |= grows && matches!(sort, Some(Sort::Word("u32" | "u64" | "i32" | "i64")));
-        });
-    }
-    Ok(found)
+    let calculations = calculations(algorithm, algorithm.all_functions().count() - algorithm.specs.len())?;
+    Ok(calculations.iter().any(|(e, sort)| {
+        matches!(e.node, ExprNode::Op(Op::Add | Op::Sub | Op::Mul, ..)) && matches!(sort, Some(Sort::Word("u32" | "u64" | "i32" | "i64")))
+    }))
 }
 
 /// The word that the call of `name` stands for, if it is one of these.
 pub fn word_of(name: &str) -> Option<Sort> {
-    let name = name.strip_prefix(CALL)?;
-    crate::word::WORDS.iter().find(|word| **word == name).map(|word| Sort::Word(word))
+    let Ascription { variable: None, written } = Ascription::named(name)? else { return None };
+    WORDS.iter().find(|word| **word == written).map(|word| Sort::Word(word))
+}
+
+/// Every expression of the first `functions` functions, parents first, with its sort if it is a calculation.
+fn calculations(algorithm: &Algorithm, functions: usize) -> Result<Vec<(&Expr, Option<Sort>)>, SortError> {
+    let (resolution, mut all) = (resolve(algorithm)?, vec![]);
+    for body in algorithm.all_functions().take(functions).filter_map(|f| f.body.as_ref().ok()) {
+        body.walk(&mut |e| all.push((e, resolution.ty(e).filter(|_| calculates(&resolution, e)).and_then(|ty| resolution.sort(ty)))));
+    }
+    Ok(all)
 }
 
 fn is_named(sort: &Sort) -> bool {
-    matches!(sort, Sort::Word(name) if *name != "u64" && crate::word::WORDS.contains(name))
+    matches!(sort, Sort::Word(name) if *name != "u64" && WORDS.contains(name))
 }
 
-fn name_words(e: &mut Expr, numbers: &mut impl Iterator<Item = Sort>) {
-    let sort = calculates(&e.node).then(|| numbers.next().expect("inference meets every calculation once, in the order of `walk`"));
-    e.children_mut().into_iter().for_each(|child| name_words(child, numbers));
-    // Of natural numbers literals are what they are, and the difference that ends at zero has no width.
+fn name_words(e: &mut Expr, sorts: &mut impl Iterator<Item = Option<Sort>>) {
+    let sort = sorts.next().flatten();
+    e.children_mut().into_iter().for_each(|child| name_words(child, sorts));
+    // Unsigned literals and saturating differences mean the same at every width.
     let matters = |sort: &Sort| matches!(e.node, ExprNode::Op(..)) || sort.range().is_some_and(|range| *range.start() < 0);
-    if let Some(Sort::Word(word)) = sort.filter(|sort| is_named(sort) && matters(sort)) {
-        let inner = std::mem::replace(&mut e.node, ExprNode::Unit);
-        e.node = ExprNode::Call(format!("{CALL}{word}"), vec![Expr { node: inner, at: e.at }]);
+    if let Some(Sort::Word(written)) = sort.filter(|sort| is_named(sort) && matters(sort)) {
+        let node = std::mem::replace(&mut e.node, ExprNode::Unit);
+        e.node = Ascription { variable: None, written }.around(Expr { node, at: e.at });
     }
 }
 
@@ -105,20 +104,20 @@ mod tests {
         }
         assert_eq!(named("u8", "(op > (op + (method len mailbox) 1) 2)"), None, "of `usize` nothing is said");
         for (word, body, expected) in [
-            ("u8", sum, "(set (field p x) (call in u8 (op + (field p x) 1)))"),
-            ("i32", sum, "(set (field p x) (call in i32 (op + (field p x) (call in i32 1))))"),
-            ("u8", "(op > (op * (field p x) (op - 9 2)) 1)", "(op > (call in u8 (op * (field p x) (call in u8 (op - 9 2)))) 1)"),
+            ("u8", sum, "(set (field p x) (ascribe \"u8\" (op + (field p x) 1)))"),
+            ("i32", sum, "(set (field p x) (ascribe \"i32\" (op + (field p x) (ascribe \"i32\" 1))))"),
+            ("u8", "(op > (op * (field p x) (op - 9 2)) 1)", "(op > (ascribe \"u8\" (op * (field p x) (ascribe \"u8\" (op - 9 2)))) 1)"),
             (
                 "u16",
                 "(tuple (op + (field p x) 1) (op + (method n ctx) 1))",
-                "(tuple (call in u16 (op + (field p x) 1)) (op + (method n ctx) 1))",
+                "(tuple (ascribe \"u16\" (op + (field p x) 1)) (op + (method n ctx) 1))",
             ),
-            ("i64", "(method saturating_sub (field p x) 1)", "(call in i64 (method saturating_sub (field p x) (call in i64 1)))"),
+            ("i64", "(method saturating_sub (field p x) 1)", "(ascribe \"i64\" (method saturating_sub (field p x) (ascribe \"i64\" 1)))"),
             // Closures are known after what they are applied to.
             (
                 "u8",
                 "(method all mailbox (lam ((tp v _)) (op > (op + v 1) 2)))",
-                "(method all mailbox (lam ((tp v _)) (op > (call in u8 (op + v 1)) 2)))",
+                "(method all mailbox (lam ((tp v _)) (op > (ascribe \"u8\" (op + v 1)) 2)))",
             ),
         ] {
             assert_eq!(named(word, body).as_deref(), Some(expected), "{word}");

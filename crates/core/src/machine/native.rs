@@ -1,12 +1,12 @@
 //! The machine that runs the compiled functions of an algorithm.
 
-use super::{Compiled, Machine, Moment, Stuck, Subject, caught};
 use crate::datum::Datum;
 use crate::describe::{DescribeError, Described, describe, outline};
 use crate::heard_of::{HeardOf, HeardOfData};
 use crate::ir::Algorithm;
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
+use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject, caught};
 use crate::spec::{Spec, SpecFn, Specified};
 use crate::system::System;
 use crate::value::{Value, digest};

@@ -9,10 +9,30 @@
 //!
 //! Conditions and unsigned numbers are trees of their own, [`Test`] and [`Count`], so that they are computed without making values of them.
 
+use super::step::Step;
 use super::value::AnyValue;
+use crate::Mailbox;
 use crate::datum::Sort;
 use crate::ir::Op;
-use crate::machine::Stuck;
+use crate::semantics::Stuck;
+
+/// A compiled function.
+#[derive(Clone, Debug)]
+pub(super) struct Routine {
+    /// How many variables it has at most; its arguments are the first.
+    pub(super) locals: usize,
+    pub(super) registers: usize,
+    /// Whether it may read initial states.
+    pub(super) looks_back: bool,
+    pub(super) body: Code,
+}
+
+pub(super) type Unary = fn(&AnyValue) -> Step<AnyValue>;
+pub(super) type Binary = fn(&AnyValue, &AnyValue) -> Step<AnyValue>;
+/// A function of a mailbox and further arguments.
+pub(super) type OnMailbox = fn(&Mailbox<AnyValue>, &[AnyValue]) -> Step<AnyValue>;
+/// A function of the messages, each after the result of a closure for it.
+pub(super) type Keyed = fn(&Mailbox<(AnyValue, AnyValue)>) -> Step<AnyValue>;
 
 /// The number of a variable on the stack of a function.
 pub(super) type Local = u32;
@@ -284,6 +304,8 @@ pub(super) enum Send {
 /// What else is computed, by what it is computed of.
 #[derive(Clone, Debug)]
 pub(super) enum Method {
+    Unary(Code, Unary),
+    Binary(Code, Code, Binary),
     // Of the context.
     Id,
     Coordinator,
@@ -291,19 +313,11 @@ pub(super) enum Method {
     Request,
     AllProcesses,
     // Of a mailbox.
-    Senders(Messages),
+    OnMailbox(Messages, Box<[Code]>, OnMailbox),
+    Keyed(Messages, Each<Code>, Keyed),
     From(Messages, Code),
-    Least(Messages),
-    Greatest(Messages),
-    MostOften(Messages),
-    MostOftenLargest(Messages),
-    Ranked(Messages, Count),
-    MeanRanked(Messages, [Count; 3]),
     Pick(Messages, Each<Test>),
-    MaxByKey(Messages, Each<Code>),
-    MinByKey(Messages, Each<Code>),
     JoinMessages(Messages, Each<Code>),
-    MergeMessages(Messages, Each<Code>),
     MapMessages(Messages, Each<Code>),
     // Of systems and heard-of sets.
     PhaseOf(Domain),
@@ -320,28 +334,13 @@ pub(super) enum Method {
     MapOption(Code, Lambda),
     AndThen(Code, Lambda),
     FilterOption(Code, Filter),
-    UnwrapOr(Code, Code),
     MapOr(Code, Code, Lambda),
-    OrElse(Code, Code),
     // Of sets and maps.
     SetOf(Box<[Code]>),
     MapOn(Code, Lambda),
-    First(Code),
-    Union(Code, Code),
-    Intersection(Code, Code),
-    Difference(Code, Code),
     FilterSet(Code, Filter),
     MapSet(Code, Lambda),
-    Get(Code, Code),
-    Keys(Code),
-    ValuesOf(Code),
-    MaxKey(Code),
-    MergeMaps(Code, Code),
     // Of other values.
-    Min(Code, Code),
-    Max(Code, Code),
-    PhaseNew(Count),
     Rotate(Code, Count),
     RotateFrom(Code, Code, Count),
-    Successor(Code, Count),
 }

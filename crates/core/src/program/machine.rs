@@ -1,13 +1,15 @@
 //! A program on untyped values, as checker and replay use it.
 
+use super::code::Routine;
 use super::format::Format;
+use super::run::{Frame, Sight};
 use super::step::{Given, Step, Surroundings, TextProcess};
 use super::subject::{HeardIn, Snapshot, Subjects};
 use super::{AnyValue, Program};
 use crate::datum::Datum;
 use crate::ir::Algorithm;
-use crate::machine::{Compiled, Machine, Moment, Stuck, Subject};
 use crate::process::{Faults, Progress};
+use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 use crate::system::SystemData;
 use crate::value::digest_bytes;
 use crate::{Context, Mailbox, Outbox, Phase, Pid};
@@ -80,9 +82,30 @@ impl Program {
         })
     }
     /// The states that a specification function looks at: now, and at the start.
-    fn states(&self, spec: usize, data: &SystemData) -> Result<[Vec<TextProcess>; 2], Stuck> {
+    fn states(&self, routine: &Routine, data: &SystemData) -> Result<[Vec<TextProcess>; 2], Stuck> {
         let states = |states: &[Datum]| states.iter().map(|state| self.state_of(state).map(TextProcess)).collect::<Result<Vec<_>, Stuck>>();
-        Ok([states(&data.now)?, if self.specs[spec].looks_back { states(&data.first)? } else { vec![] }])
+        Ok([states(&data.now)?, if routine.looks_back { states(&data.first)? } else { vec![] }])
+    }
+    /// Converts what a specification function speaks of, as far as `routine` reads it, and gives it to `step`.
+    pub(super) fn with_subject<T>(&self, of: Subject<'_>, routine: &Routine, step: impl FnOnce(Sight<'_>) -> Step<T>) -> Result<T, Stuck> {
+        let (systems, heard, parameters) = match of {
+            Subject::State(s) => ([Some(s), None], [None, None], &s.parameters),
+            Subject::Step(old, new) => ([Some(old), Some(new)], [None, None], &old.parameters),
+            Subject::Heard(ho) => ([None, None], [Some(ho), None], &ho.parameters),
+            Subject::StateHeard(s, ho) => ([Some(s), None], [Some(ho), None], &s.parameters),
+            Subject::HeardTwice(before, now) => ([None, None], [Some(before), Some(now)], &before.parameters),
+            Subject::Size(_, parameters) => ([None, None], [None, None], parameters),
+        };
+        let parameters = &self.parameters_of(parameters)?;
+        let states = |k: usize| systems[k].map_or_else(|| Ok([vec![], vec![]]), |data: &SystemData| self.states(routine, data));
+        let states = [states(0)?, states(1)?];
+        let snapshot = |k: usize| {
+            let (data, [now, first]) = (systems[k]?, &states[k]);
+            Some(Snapshot { now, first, round: data.round, parameters, kernel: &data.kernel, byzantine: &data.byzantine })
+        };
+        let heard = heard.map(|sets| sets.map(|sets| HeardIn { sets, parameters }));
+        let subjects = Subjects { systems: [snapshot(0), snapshot(1)], heard };
+        plain(step(Sight { subjects, parameters: Some(parameters), ..Sight::default() }))
     }
     fn digest(format: &Format, value: &AnyValue) -> u64 {
         let mut bytes = vec![];
@@ -103,7 +126,7 @@ impl Compiled for Program {
 
 impl Machine for Program {
     fn algorithm(&self) -> &Algorithm {
-        &self.algorithm
+        &self.typed.source
     }
     fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
         let ctx = self.surroundings(at)?;
@@ -137,23 +160,8 @@ impl Machine for Program {
         plain(self.ready_in(k, &self.state_of(state)?, &self.mailbox(k, mailbox)?, &self.surroundings(at)?))
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        let (systems, heard) = match of {
-            Subject::State(s) => ([Some(s), None], [None, None]),
-            Subject::Step(old, new) => ([Some(old), Some(new)], [None, None]),
-            Subject::Heard(ho) => ([None, None], [Some(ho), None]),
-            Subject::StateHeard(s, ho) => ([Some(s), None], [Some(ho), None]),
-            Subject::HeardTwice(before, now) => ([None, None], [Some(before), Some(now)]),
-            Subject::Size(n, parameters) => return plain(self.admits(spec, n, &self.parameters_of(parameters)?)),
-        };
-        let Some(parameters) = systems[0].map(|s| &s.parameters).or(heard[0].map(|ho| &ho.parameters)) else { return Ok(true) };
-        let parameters = &self.parameters_of(parameters)?;
-        let states = |k: usize| systems[k].map_or_else(|| Ok([vec![], vec![]]), |data: &SystemData| self.states(spec, data));
-        let states = [states(0)?, states(1)?];
-        let snapshot = |k: usize| {
-            let (data, [now, first]) = (systems[k]?, &states[k]);
-            Some(Snapshot { now, first, round: data.round, parameters, kernel: &data.kernel, byzantine: &data.byzantine })
-        };
-        let heard = heard.map(|sets| sets.map(|sets| HeardIn { sets, parameters }));
-        plain(self.holds_of(spec, Subjects { systems: [snapshot(0), snapshot(1)], heard }))
+        let routine = &self.specs[spec];
+        let size = if let Subject::Size(n, _) = of { Some(AnyValue::nat(n as u64)) } else { None };
+        self.with_subject(of, routine, |sight| Frame::run(self, sight, |frame| frame.decide(routine, size)))
     }
 }

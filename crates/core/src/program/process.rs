@@ -12,8 +12,8 @@ use super::{AnyValue, Program};
 use crate::datum::{Datum, Sort, interned};
 use crate::describe::{ProcessText, RoundSource, RoundTexts, Source};
 use crate::ir::{Algorithm, Field, Speaks};
-use crate::machine::Stuck;
 use crate::process::{Faults, PooledVisitor, Process, Progress, Round, RoundVisitor, Rounds, State};
+use crate::semantics::Stuck;
 use crate::spec::{Spec, SpecFn, Specified};
 use crate::value::{DecodeError, Value};
 use crate::{Mailbox, Outbox, Phase, Pid, Pool};
@@ -107,7 +107,7 @@ fn fail(stuck: &Stuck) -> ! {
 #[diagnostic::do_not_recommend]
 impl Value for AnyValue {
     fn sort() -> Sort {
-        program().algorithm.rounds[round()].message.clone()
+        program().typed.source.rounds[round()].message.clone()
     }
     fn to_datum(&self) -> Datum {
         program().rounds[round()].message.datum(self)
@@ -146,7 +146,7 @@ impl<const WHAT: usize> Given<WHAT> {
 #[diagnostic::do_not_recommend]
 impl<const WHAT: usize> Value for Given<WHAT> {
     fn sort() -> Sort {
-        let algorithm = &program().algorithm;
+        let algorithm = &program().typed.source;
         [&algorithm.parameters, &algorithm.request, &algorithm.input][WHAT].clone()
     }
     fn to_datum(&self) -> Datum {
@@ -176,7 +176,7 @@ impl TextProcess {
 #[diagnostic::do_not_recommend]
 impl Value for TextProcess {
     fn sort() -> Sort {
-        program().algorithm.state.clone()
+        program().typed.source.state.clone()
     }
     fn to_datum(&self) -> Datum {
         program().state.datum(&self.0)
@@ -201,10 +201,10 @@ impl State for TextProcess {
     type Parameters = TextParameters;
     type Request = TextRequest;
     fn doc() -> &'static str {
-        &program().algorithm.doc
+        &program().typed.source.doc
     }
     fn fields() -> Vec<Field> {
-        program().algorithm.fields.clone()
+        program().typed.source.fields.clone()
     }
     fn settled(&self) -> bool {
         program().is_settled(&self.0)
@@ -217,10 +217,10 @@ impl Process for TextProcess {
     type Rounds = TextRounds;
     const TRANSFERABLE: bool = panic!("call `transferable()` for an interpreted algorithm");
     fn type_name() -> &'static str {
-        &program().algorithm.type_name
+        &program().typed.source.type_name
     }
     fn transferable() -> bool {
-        program().algorithm.transferable
+        program().typed.source.transferable
     }
     fn init(input: TextInput, ctx: &Surroundings) -> Self {
         TextProcess(sure(program().init_of(input.0, ctx)))
@@ -271,10 +271,10 @@ impl Rounds<TextProcess> for TextRounds {
         program().rounds.len()
     }
     fn names() -> Vec<&'static str> {
-        program().algorithm.rounds.iter().map(|round| round.name.as_str()).collect()
+        program().typed.source.rounds.iter().map(|round| round.name.as_str()).collect()
     }
     fn messages() -> Vec<Sort> {
-        program().algorithm.rounds.iter().map(|round| round.message.clone()).collect()
+        program().typed.source.rounds.iter().map(|round| round.message.clone()).collect()
     }
     #[inline]
     fn visit<W: RoundVisitor<TextProcess>>(k: usize, boxes: &mut Self::Boxes, visitor: W) -> W::Output {
@@ -319,13 +319,13 @@ impl Specified for TextProcess {
             source: NO_SOURCE,
             run: run(k, spec.speaks),
         };
-        program.algorithm.specs.iter().enumerate().map(spec).collect()
+        program.typed.source.specs.iter().enumerate().map(spec).collect()
     }
     fn sources() -> Vec<Source> {
         vec![]
     }
     fn problems() -> Vec<&'static str> {
-        program().algorithm.problems.iter().map(|name| interned(name)).collect()
+        program().typed.source.problems.iter().map(|name| interned(name)).collect()
     }
 }
 
@@ -341,7 +341,7 @@ impl ProcessText for TextProcess {
         vec![]
     }
     fn read() -> Option<Algorithm> {
-        Some(program().algorithm.clone())
+        Some(program().typed.source.clone())
     }
 }
 

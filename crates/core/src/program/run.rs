@@ -8,14 +8,14 @@ mod methods;
 mod patterns;
 mod quantified;
 
-use super::code::{Change, Code, Local, Method, Place, Register, Root, Send, Target, Who};
-use super::resolve::Routine;
+use super::code::{Change, Code, Local, Method, Place, Register, Root, Routine, Send, Target, Who};
+use super::parts::{elements, fields, pid};
 use super::step::{Step, Surroundings, wrong};
 use super::subject::Subjects;
 use super::value::{AnyValue, Bare};
 use super::{Program, answer};
 use crate::ir::Op;
-use crate::machine::Stuck;
+use crate::semantics::Stuck;
 use crate::{Datum, Mailbox, Map, Outbox, Pid, Progress};
 use std::cell::Cell;
 use std::cmp::Ordering;
@@ -61,6 +61,7 @@ impl<'a> Sight<'a> {
 /// A step that is being taken.
 pub(super) struct Frame<'a> {
     program: &'a Program,
+    helpers: &'a [Routine],
     sight: Sight<'a>,
     memory: Box<Memory>,
     /// Where the variables of the running function begin, and its registers.
@@ -72,7 +73,13 @@ impl<'a> Frame<'a> {
     /// Takes a step, and keeps the memory for the next one.
     #[inline]
     pub(super) fn run<T>(program: &'a Program, sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
-        let mut frame = Frame { program, sight, memory: MEMORY.take().unwrap_or_default(), base: 0, registers: 0 };
+        Self::run_with(program, &program.helpers, sight, step)
+    }
+
+    /// The same for code that was compiled apart from the program, with helpers of its own.
+    #[inline]
+    pub(super) fn run_with<T>(program: &'a Program, helpers: &'a [Routine], sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
+        let mut frame = Frame { program, helpers, sight, memory: MEMORY.take().unwrap_or_default(), base: 0, registers: 0 };
         let result = step(&mut frame);
         let mut memory = frame.memory;
         memory.stack.clear();
@@ -93,7 +100,7 @@ impl<'a> Frame<'a> {
     }
 
     /// The same for a condition.
-    pub(super) fn decide<const N: usize>(&mut self, routine: &'a Routine, args: [AnyValue; N]) -> Step<bool> {
+    pub(super) fn decide(&mut self, routine: &'a Routine, args: impl IntoIterator<Item = AnyValue>) -> Step<bool> {
         self.memory.stack.extend(args);
         self.memory.stack.resize(routine.locals, AnyValue::UNIT);
         self.memory.registers.resize(routine.registers, 0);
@@ -193,7 +200,7 @@ impl<'a> Frame<'a> {
     fn with_both<T>(&mut self, a: &'a Code, b: &'a Code, look: impl FnOnce(&AnyValue, &AnyValue) -> T) -> Step<T> {
         match (a, b) {
             (Code::Read(a), Code::Read(b)) => Ok(look(self.place(a)?, self.place(b)?)),
-            // Nothing that is read here is changed by the other side: see `changes` in the resolver.
+            // Nothing that is read here is changed by the other side: see `pair` in the resolver.
             (Code::Read(a), b) => {
                 let b = self.eval(b)?;
                 Ok(look(self.place(a)?, &b))
@@ -292,10 +299,7 @@ impl<'a> Frame<'a> {
                 self.change(&of.0, &of.1)?;
                 AnyValue::UNIT
             }
-            Code::Call(helper, args) => {
-                let program = self.program;
-                return self.call(&program.helpers[*helper], args);
-            }
+            Code::Call(helper, args) => return self.call(&self.helpers[*helper], args),
             Code::Send(send) => self.send(send)?,
             Code::Sync(count) => answer::of_progress(Progress::Sync(self.count(count)? as usize)),
             Code::Method(method) => return self.method(method),
@@ -418,32 +422,5 @@ fn is_so(op: Op, order: Ordering) -> bool {
         Op::Le => order.is_le(),
         Op::Gt => order.is_gt(),
         _ => order.is_ge(),
-    }
-}
-
-#[inline]
-pub(super) fn pid(value: &AnyValue) -> Step<Pid> {
-    match value.bare {
-        Bare::Pid(p) => Ok(p),
-        _ => wrong("not a process id"),
-    }
-}
-#[inline]
-pub(super) fn fields(value: &AnyValue) -> Step<&[AnyValue]> {
-    match &value.bare {
-        Bare::Fields(fields) => Ok(fields),
-        _ => wrong("only structs and tuples have fields"),
-    }
-}
-fn elements(value: &AnyValue) -> Step<&[AnyValue]> {
-    match &value.bare {
-        Bare::Set(elements) => Ok(elements),
-        _ => wrong("not a set"),
-    }
-}
-fn entries(value: &AnyValue) -> Step<&[(AnyValue, AnyValue)]> {
-    match &value.bare {
-        Bare::Map(entries) => Ok(entries),
-        _ => wrong("not a map"),
     }
 }

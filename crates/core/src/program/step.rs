@@ -2,7 +2,7 @@
 
 use super::value::AnyValue;
 use crate::Context;
-use crate::machine::Stuck;
+use crate::semantics::Stuck;
 
 /// The state of a process of the text in force.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

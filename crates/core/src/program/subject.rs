@@ -4,7 +4,7 @@ use super::code::Domain;
 use super::step::{Step, TextProcess, wrong};
 use super::value::AnyValue;
 use crate::heard_of::HeardOfData;
-use crate::machine::of_process;
+use crate::semantics::of_process;
 use crate::{HeardOf, Phase, Pid, Set, System};
 
 /// A system between two rounds.

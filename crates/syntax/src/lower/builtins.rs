@@ -1,118 +1,24 @@
 //! What the subset knows by name: methods and functions with the arguments they take.
 //!
-//! A proc macro sees tokens, not types: the table is by name and arguments alone, whatever the receiver. `rustc` checks the native
-//! copy, the core crate infers the sorts.
+//! A proc macro sees tokens, not types, so this module projects the table of `heardof-builtins` to names and arguments, whatever the
+//! receiver. Type inference in the core crate selects the operation.
+
+mod shapes;
 
 /// One way to call something: a letter for each argument, `e` an expression, `1` or `2` a closure with so many parameters.
 type Shape = &'static str;
 
 /// Methods, with every way to call them.
-pub const METHODS: &[(&str, &[Shape])] = &[
-    // Mailbox, Set and Map
-    ("len", &[""]),
-    ("is_empty", &[""]),
-    ("count", &["1"]),
-    ("all", &["1"]),
-    ("any", &["1"]),
-    ("filter", &["1"]),
-    ("map", &["1"]),
-    ("merge", &["1", "e"]),
-    // Mailbox
-    ("senders", &[""]),
-    ("from", &["e"]),
-    ("most_often", &[""]),
-    ("ranked", &["e"]),
-    ("mean_ranked", &["eee"]),
-    ("max_by_key", &["1"]),
-    ("pick", &["1"]),
-    ("join", &["1", "e"]),
-    ("leq", &["e"]),
-    // of a mailbox, and of two numbers or values
-    ("min", &["", "e"]),
-    ("max", &["", "e"]),
-    // Set and Map
-    ("insert", &["e", "ee"]),
-    ("remove", &["e"]),
-    ("union", &["e"]),
-    ("intersection", &["e"]),
-    ("difference", &["e"]),
-    ("is_subset", &["e"]),
-    ("contains", &["e"]),
-    ("first", &[""]),
-    ("get", &["e"]),
-    ("keys", &[""]),
-    ("values", &[""]),
-    ("max_key", &[""]),
-    // Option
-    ("is", &["e"]),
-    ("is_some", &[""]),
-    ("is_none", &[""]),
-    ("is_some_and", &["1"]),
-    ("is_none_or", &["1"]),
-    ("and_then", &["1"]),
-    ("unwrap_or", &["e"]),
-    ("map_or", &["e1"]),
-    ("or", &["e"]),
-    // Context, System and HeardOf
-    ("id", &[""]),
-    ("n", &[""]),
-    ("round", &[""]),
-    ("phase", &[""]),
-    ("coordinator", &[""]),
-    ("is_coordinator", &[""]),
-    ("parameters", &[""]),
-    ("coin", &["", "e"]),
-    ("request", &[""]),
-    ("processes", &[""]),
-    ("forall", &["1"]),
-    ("exists", &["1"]),
-    ("forall_pairs", &["2"]),
-    ("forall_value", &["1"]),
-    ("exists_value", &["1"]),
-    ("forall_phase", &["1"]),
-    ("exists_phase", &["1"]),
-    ("set", &["1"]),
-    ("image", &["1"]),
-    ("initially", &["e"]),
-    ("kernel", &[""]),
-    ("of", &["e"]),
-    ("safe", &["e"]),
-    ("kernel_before", &[""]),
-    ("secure_kernel", &[""]),
-    ("uniform", &[""]),
-    ("min_len", &[""]),
-    // Phase, Pid and numbers
-    ("number", &[""]),
-    ("is_first", &[""]),
-    ("rotate", &["e"]),
-    ("rotate_from", &["ee"]),
-    ("index", &[""]),
-    ("successor", &["e"]),
-    ("saturating_sub", &["e"]),
-    ("abs_diff", &["e"]),
-];
+pub const METHODS: &[(&str, &[Shape])] = shapes::METHODS;
 
 /// Functions, with the way to call them; `[..]` stands for one array literal.
-pub const FUNCTIONS: &[(&str, Shape)] = &[
-    ("broadcast", "e"),
-    ("broadcast_some", "e"),
-    ("to", "ee"),
-    ("to_all", "ee"),
-    ("each", "e1"),
-    ("silent", ""),
-    ("implies", "ee"),
-    ("Set::new", ""),
-    ("Set::of", "[..]"),
-    ("Map::new", ""),
-    ("Map::on", "e1"),
-    ("Phase::new", "e"),
-];
+pub const FUNCTIONS: &[(&str, Shape)] = shapes::FUNCTIONS;
 
 /// Methods that are nothing in logic: values are values.
 pub const ERASED: &[&str] = &["clone", "as_ref", "cloned", "copied", "borrow"];
 
 /// Methods that change their receiver.
-pub const MUTATING: &[&str] = &["insert", "remove"];
+pub const MUTATING: &[&str] = shapes::MUTATING;
 
 /// Methods of rounds and processes, and of surroundings for components: calling them is composition.
 pub const COMPOSITION: &[&str] = &["init", "send", "update", "ready", "halted", "component", "with"];

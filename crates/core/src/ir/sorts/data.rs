@@ -1,12 +1,12 @@
 //! The sorts of data: fields, structs, variants, and the patterns that take them apart.
 
 use super::ty::Ty;
-use super::{Demand, Inference, Inferred, Pending};
+use super::{Demand, Inference, Inferred};
 use crate::datum::Sort;
 use crate::ir::{Expr, Pat};
 
 impl<'a> Inference<'a> {
-    pub(super) fn field(&mut self, of: &Ty, name: &str) -> Inferred<Ty> {
+    pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
         match self.solver.resolve(of) {
             Ty::Named(of) => match self.structs.get(of) {
                 Some(Sort::Struct(_, fields)) if fields.iter().any(|(n, _)| *n == name) => {
@@ -18,19 +18,7 @@ impl<'a> Inference<'a> {
                 Some(ty) => Ok(ty.clone()),
                 None => self.fail(format!("a tuple of {} has no field `{name}`", items.len())),
             },
-            Ty::Var(_) => {
-                let result = self.solver.fresh();
-                let (function, at) = (self.function.clone(), self.at);
-                self.pending.push(Pending {
-                    name: format!(".{name}"),
-                    receiver: of.clone(),
-                    args: vec![],
-                    result: result.clone(),
-                    function,
-                    at,
-                });
-                Ok(result)
-            }
+            Ty::Var(_) => Ok(self.postpone(name, of.clone(), None)),
             other => self.fail(format!("{other} has no field `{name}`")),
         }
     }
@@ -91,7 +79,7 @@ impl<'a> Inference<'a> {
                 self.demand(Demand::Value, value);
                 Ok(Ty::Option(Box::new(value.clone())))
             }
-            ("Progress" | "Faults", values) => {
+            (of @ ("Progress" | "Faults"), values) if !self.structs.contains_key(of) => {
                 for (_, value) in values {
                     self.unify(value, &Ty::Nat)?;
                 }
@@ -116,11 +104,11 @@ impl<'a> Inference<'a> {
         match pat {
             Pat::Wild => Ok(()),
             Pat::Bind(name) => {
-                self.vars.push((name, ty.clone()));
+                self.bind(name, ty.clone());
                 Ok(())
             }
             Pat::At(name, pat) => {
-                self.vars.push((name, ty.clone()));
+                self.bind(name, ty.clone());
                 self.pattern(pat, ty)
             }
             Pat::Nat(k) => {
@@ -155,10 +143,16 @@ impl<'a> Inference<'a> {
             if k > 0 {
                 // Every alternative binds the same names: unify them, keep the first set.
                 let later = self.vars.split_off(start);
-                for (name, t) in later {
-                    if let Some((_, first)) = self.vars[scope..].iter().find(|(n, _)| *n == name).cloned() {
-                        self.unify(&first, &t)?;
-                    }
+                let first = self.vars[scope..].to_vec();
+                if let Some((name, _)) =
+                    first.iter().chain(&later).find(|(name, _)| [&first, &later].iter().any(|vars| vars.iter().all(|(n, _)| n != name)))
+                {
+                    return self.fail(format!("`{name}` is not bound in all alternatives of this pattern"));
+                }
+                for (name, ty) in later {
+                    let (binder, expected) = self.variable(name)?;
+                    self.resolution.alternatives.insert(name.as_ptr(), binder.as_ptr());
+                    self.unify(&expected, &ty)?;
                 }
             }
         }

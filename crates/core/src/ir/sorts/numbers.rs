@@ -3,78 +3,55 @@
 //! Worked example: in `p.x + 1` with `x: u8` the literal starts as an unknown number; `+` makes it a `u8`, and so is the sum. `p.x + 300`
 //! is refused, as rustc does.
 
+use super::resolution::Resolution;
 use super::ty::Ty;
-use super::{Inference, Inferred, SortError, solve};
-use crate::datum::Sort;
-use crate::ir::{Algorithm, ExprNode, Op, Pos};
-use std::collections::BTreeSet;
+use super::{Demand, Inference, Inferred, SortError};
+use crate::ir::{Expr, ExprNode, Op};
+use heardof_builtins::IntegerOp;
 
-/// What a text calculates with.
-pub(in crate::ir) struct Numbers {
-    /// The sorts of all expressions that [`calculates`], in the order of [`Expr::walk`](crate::ir::Expr::walk) over
-    /// [`Algorithm::all_functions`].
-    pub(in crate::ir) in_order: Vec<Sort>,
-    /// Each of them once, with those of the numbers in patterns.
-    pub(in crate::ir) sorts: BTreeSet<Sort>,
-}
-
-/// What `algorithm` calculates with.
-pub(in crate::ir) fn numbers(algorithm: &Algorithm) -> Result<Numbers, SortError> {
-    Ok(solve(algorithm, false)?.numbers)
-}
-
-/// Whether what an expression means depends on the word that it is of, beyond its parts.
-pub(in crate::ir) fn calculates(node: &ExprNode) -> bool {
-    match node {
-        ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
-        ExprNode::Method(name, ..) => name == "saturating_sub",
-        _ => false,
-    }
-}
-
-/// What was met so far.
-#[derive(Default)]
-pub(super) struct Noted {
-    sorts: Vec<Option<Ty>>,
-    literals: Vec<(u64, Ty, String, Pos)>,
-}
-
-impl Noted {
-    /// Parents come first: their place is taken before their parts are looked at.
-    pub(super) fn place(&mut self, node: &ExprNode) -> Option<usize> {
-        calculates(node).then(|| {
-            self.sorts.push(None);
-            self.sorts.len() - 1
-        })
-    }
-    pub(super) fn note(&mut self, place: Option<usize>, ty: &Ty) {
-        if let Some(place) = place {
-            self.sorts[place] = Some(ty.clone());
-        }
-    }
+/// Whether the meaning of an expression depends on its integer type, beyond its parts.
+pub(crate) fn calculates(resolution: &Resolution<'_>, e: &Expr) -> bool {
+    matches!(e.node, ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..))
+        || resolution.builtin(e) == Some(IntegerOp::SaturatingSub.into())
 }
 
 impl Inference<'_> {
     /// The sort of a literal.
     pub(super) fn literal(&mut self, value: u64) -> Ty {
         let ty = self.solver.number();
-        self.numbers.literals.push((value, ty.clone(), self.function.clone(), self.at));
+        self.literals.push((value, ty.clone(), self.function.clone(), self.at));
         ty
     }
 
-    /// What was noted, when all is solved. A literal that its word has not is an error.
-    pub(super) fn numbers(&self) -> Inferred<Numbers> {
-        let sort = |ty: &Ty| self.solver.sort(ty, &self.structs).unwrap_or(Sort::Nat);
-        for (value, ty, function, at) in &self.numbers.literals {
-            let sort = sort(ty);
-            if let Some(range) = sort.range().filter(|range| !range.contains(&i128::from(*value))) {
+    /// The written name that alone could decide the integer type `ty`.
+    fn alias_of(&self, ty: &Ty) -> Option<&str> {
+        let (_, name) = self.opaque.iter().find(|(unknown, _)| self.solver.is_integer(ty) && self.solver.contains(unknown, ty))?;
+        Some(name)
+    }
+
+    /// Refuses arithmetic in a type that only an unknown alias decides. Without arithmetic the width does not matter.
+    pub(super) fn check_aliases(&mut self) -> Inferred<()> {
+        for demand in self.demands.iter().filter(|demand| demand.is == Demand::Number) {
+            if let Some(name) = self.alias_of(&demand.of) {
+                let message = format!("the integer type behind `{name}` is not visible here; write the type itself, such as `u8`");
+                return Err(SortError { function: demand.function.clone(), at: demand.at, message });
+            }
+        }
+        let undecided: Vec<Ty> = self.literals.iter().map(|(_, ty, ..)| ty.clone()).filter(|ty| self.alias_of(ty).is_some()).collect();
+        undecided.iter().try_for_each(|ty| self.unify(ty, &Ty::Nat))
+    }
+
+    /// Refuses a literal outside the range of its type.
+    pub(super) fn check_literals(&self) -> Inferred<()> {
+        for (value, ty, function, at) in self.literals.iter().filter(|(_, ty, ..)| self.alias_of(ty).is_none()) {
+            if let Some(sort) = self.solver.sort(ty, &self.structs)
+                && let Some(range) = sort.range().filter(|range| !range.contains(&i128::from(*value)))
+            {
                 let message = format!("{value} is out of the range of {sort}, which is {} to {}", range.start(), range.end());
                 return Err(SortError { function: function.clone(), at: *at, message });
             }
         }
-        let in_order: Vec<Sort> = self.numbers.sorts.iter().flatten().map(sort).collect();
-        let sorts = in_order.iter().cloned().chain(self.numbers.literals.iter().map(|(_, ty, ..)| sort(ty))).collect();
-        Ok(Numbers { in_order, sorts })
+        Ok(())
     }
 }
 
@@ -110,6 +87,16 @@ mod tests {
             ("i32", "(set (field p x) 2147483647)", ""),
             ("i32", "(set (field p x) 2147483648)", "which is -2147483648 to 2147483647"),
             ("i64", "(set (field p x) 9223372036854775808)", "9223372036854775808 is out"),
+            ("u8", "(op > 2147483648 1)", "out of the range of i32"),
+            ("u64", "(op > (ascribe \"u8\" 256) 1)", "out of the range of u8"),
+            ("u64", "(block (let k 256) (ascribe-variable k \"&'a mut u8\" k))", "out of the range of u8"),
+            ("u64", "(ascribe \"heardof::Set<(u16, _)>\" (call Set::of (tuple 65536 1)))", "out of the range of u16"),
+            ("u64", "(ascribe \"i128\" 1)", "`i128` is outside the subset"),
+            // An alias that a macro cannot see through.
+            ("u64", "(op + (ascribe \"Term\" 1) 1)", "the integer type behind `Term`"),
+            ("u64", "(op + (field (ascribe \"Pair\" (tuple 1 2)) 0) 1)", "the integer type behind `Pair`"),
+            ("u64", "(op + (ascribe \"Term\" 1) (field p x))", ""),
+            ("u64", "(op > (ascribe \"Term\" 5000000000) 1)", ""),
             // Of signed numbers the distance is unsigned.
             ("i32", "(op < (method abs_diff (field p x) 7) 4294967295)", ""),
             ("i32", "(set@5:1 (field p x) (method abs_diff (field p x) 7))", "`i32` and `u32` are different types"),

@@ -49,10 +49,10 @@ fn check(table: &str) {
 fn plain_values() {
     check(
         "
-        7 : usize
+        7 : i32
         true : bool
         (unit) : ()
-        (tuple 1 true) : (usize, bool)
+        (tuple 1 true) : (i32, bool)
         (field (tuple (field p x) true) 0) : u64
         (field p x) : u64
         (op + (field p x) 1) : u64
@@ -142,10 +142,10 @@ fn rounds() {
         (method request ctx) : Option<bool>
         (method processes ctx) : Set<Pid>
         (field (method parameters ctx) f) : usize
-        (if (method coin ctx) (call broadcast 1) (call silent)) : Outbox<usize>
+        (if (method coin ctx) (call broadcast 1) (call silent)) : Outbox<i32>
         (call to (method coordinator ctx) (field p x)) : Outbox<u64>
         (call to_all (field p seen) true) : Outbox<bool>
-        (call each (field p seen) (lam (q) (if (op == q (method id ctx)) (variant None ()) (variant Some ((0 1)))))) : Outbox<usize>
+        (call each (field p seen) (lam (q) (if (op == q (method id ctx)) (variant None ()) (variant Some ((0 1)))))) : Outbox<i32>
         (call half n) : usize
         (method vote_of p) : Option<u64>
         ",
@@ -178,11 +178,11 @@ fn sorts_that_do_not_fit() {
     check(
         "
         (op@2:3 + n true) ! 2:3 `usize` and `bool` are different types
-        (op@2:3 + 1 true) ! 2:3 `usize` and `bool` are different types
+        (op@2:3 + 1 true) ! 2:3 `i32` and `bool` are different types
         (op@2:3 && true (op@2:9 == (field p x) n)) ! 2:9 `u64` and `usize` are different types
         (if@4:1 n 1 2) ! 4:1 `usize` and `bool` are different types
         (if@4:1 true (field p x) (unit)) ! 4:1 `u64` and `()` are different types
-        (not@1:8 1) ! 1:8 `usize` and `bool` are different types
+        (not@1:8 1) ! 1:8 `i32` and `bool` are different types
         (field@7:2 p y) ! 7:2 `P` has no field `y`
         (field@7:2 (tuple 1 2) 2) ! 7:2 a tuple of 2 has no field `2`
         (field@7:2 n x) ! 7:2 usize has no field `x`
@@ -205,16 +205,16 @@ fn sorts_that_do_not_fit() {
         (method@6:1 count mailbox 1) ! 6:1 `count` needs a closure of 1 as argument 1
         (method@6:1 forall_pairs s (lam (i) true)) ! 6:1 `forall_pairs` needs a closure of 2 as argument 1
         (method@6:1 any mailbox (lam (m) (field m 0))) ! 6:1 `u64` and `bool` are different types
-        (method@6:1 insert (field p seen) 1) ! 6:1 `usize` and `Pid` are different types
+        (method@6:1 insert (field p seen) 1) ! 6:1 `i32` and `Pid` are different types
         (method@6:1 get (field p log) (method id ctx)) ! 6:1 `Pid` and `Phase` are different types
         (variant@8:1 Kind::Gone ()) ! 8:1 `Kind::Gone` is not a variant of an enum of a state, message, input or parameter
         (variant@8:1 Kind::Busy ((1 2))) ! 8:1 `Kind::Busy` has no field `1`
         (struct@8:1 Nothing ()) ! 8:1 `Nothing` is not a struct or enum of a state, message, input or parameter
         (struct@8:1 Self ((x true)) p) ! 8:1 `bool` and `u64` are different types
         (match@9:1 (field p vote) (arm (pv Kind::Idle ()) 1)) ! 9:1 `Option<u64>` and `Kind` are different types
-        (match@9:1 (field p vote) (arm (pv None ()) 1) (arm _ true)) ! 9:1 `usize` and `bool` are different types
+        (match@9:1 (field p vote) (arm (pv None ()) 1) (arm _ true)) ! 9:1 `i32` and `bool` are different types
         (match@9:1 (field p kind) (arm (pv Kind::Busy ((9 v))) v)) ! 9:1 `Kind::Busy` has no field `9`
-        (block (let@9:1 (tp a b c) (tuple 1 2)) a) ! 9:1 `(usize, usize)` and `(?, ?, ?)` are different types
+        (block (let@9:1 (tp a b c) (tuple 1 2)) a) ! 9:1 `(i32, i32)` and `(?, ?, ?)` are different types
         (set@9:1 (field p x) true) ! 9:1 `u64` and `bool` are different types
         (block@1:1 (lam (x) x)) ! 1:1 expected a value, found a closure
         (call@1:1 to n 1) ! 1:1 `usize` and `Pid` are different types

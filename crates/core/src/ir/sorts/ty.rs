@@ -68,6 +68,26 @@ impl Ty {
         }
     }
 
+    /// The sort, if it is a type of values. An unknown that remains after inference has no values, and becomes `()`.
+    pub(crate) fn sort(&self, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
+        let boxed = |t: &Ty| t.sort(structs).map(Box::new);
+        Some(match self {
+            Ty::Unit | Ty::Var(_) => Sort::Unit,
+            Ty::Bool => Sort::Bool,
+            Ty::Nat => Sort::Nat,
+            Ty::Word(name) => Sort::Word(name),
+            Ty::Text => Sort::Text,
+            Ty::Pid => Sort::Pid,
+            Ty::Phase => Sort::Phase,
+            Ty::Tuple(items) => Sort::Tuple(items.iter().map(|t| t.sort(structs)).collect::<Option<_>>()?),
+            Ty::Option(t) => Sort::Option(boxed(t)?),
+            Ty::Set(t) => Sort::Set(boxed(t)?),
+            Ty::Map(k, v) => Sort::Map(boxed(k)?, boxed(v)?),
+            Ty::Named(name) => structs.get(*name)?.clone(),
+            _ => return None,
+        })
+    }
+
     /// Whether it can be kept in an option, a tuple or a set. The others are what functions are given, and only asked.
     pub(super) fn is_value(&self) -> bool {
         !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_))
@@ -125,7 +145,7 @@ impl fmt::Display for Ty {
 #[derive(Default)]
 pub(super) struct Solver {
     bound: Vec<Option<Ty>>,
-    /// Unknowns that are numbers: `usize` unless something says otherwise.
+    /// Unknowns that are numbers: `i32` unless something says otherwise, as in Rust.
     numbers: Vec<bool>,
 }
 
@@ -186,12 +206,27 @@ impl Solver {
         }
     }
 
-    /// The sort with everything known filled in, for messages.
+    /// Whether it is an integer literal's type that nothing has decided yet.
+    pub(super) fn is_integer(&self, ty: &Ty) -> bool {
+        matches!(self.resolve(ty), Ty::Var(k) if self.numbers[k])
+    }
+
+    /// Whether the unknown `inner` occurs in `ty`.
+    pub(super) fn contains(&self, ty: &Ty, inner: &Ty) -> bool {
+        matches!(self.resolve(inner), Ty::Var(k) if self.occurs(k, ty))
+    }
+
+    /// The type with everything known filled in.
     pub(super) fn settled(&self, ty: &Ty) -> Ty {
-        let boxed = |t: &Ty| Box::new(self.settled(t));
+        self.settled_with(ty, &Ty::Word("i32"))
+    }
+
+    /// The same with another type for undecided integers.
+    pub(super) fn settled_with(&self, ty: &Ty, integer: &Ty) -> Ty {
+        let boxed = |t: &Ty| Box::new(self.settled_with(t, integer));
         match self.resolve(ty) {
-            Ty::Var(k) if self.numbers[k] => Ty::Nat,
-            Ty::Tuple(items) => Ty::Tuple(items.iter().map(|t| self.settled(t)).collect()),
+            Ty::Var(k) if self.numbers[k] => integer.clone(),
+            Ty::Tuple(items) => Ty::Tuple(items.iter().map(|t| *boxed(t)).collect()),
             Ty::Option(t) => Ty::Option(boxed(&t)),
             Ty::Set(t) => Ty::Set(boxed(&t)),
             Ty::Map(k, v) => Ty::Map(boxed(&k), boxed(&v)),
@@ -203,73 +238,9 @@ impl Solver {
 
     /// The sort, if it is fully known and a sort of values.
     pub(super) fn sort(&self, ty: &Ty, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
-        let boxed = |t: &Ty| self.sort(t, structs).map(Box::new);
-        Some(match self.resolve(ty) {
-            Ty::Var(k) if self.numbers[k] => Sort::Nat,
-            Ty::Unit => Sort::Unit,
-            Ty::Bool => Sort::Bool,
-            Ty::Nat => Sort::Nat,
-            Ty::Word(name) => Sort::Word(name),
-            Ty::Text => Sort::Text,
-            Ty::Pid => Sort::Pid,
-            Ty::Phase => Sort::Phase,
-            Ty::Tuple(items) => Sort::Tuple(items.iter().map(|t| self.sort(t, structs)).collect::<Option<_>>()?),
-            Ty::Option(t) => Sort::Option(boxed(&t)?),
-            Ty::Set(t) => Sort::Set(boxed(&t)?),
-            Ty::Map(k, v) => Sort::Map(boxed(&k)?, boxed(&v)?),
-            Ty::Named(name) => structs.get(name)?.clone(),
-            _ => return None,
-        })
-    }
-}
-
-/// The sort of a type as written on a closure parameter: `&V`, `bool`, `&Option<V>`, `(Pid, V)`; `None` if it says nothing (`_`).
-pub(super) fn written(text: &str, generics: &BTreeMap<String, Sort>, structs: &BTreeMap<String, Sort>) -> Option<Ty> {
-    let text = text.trim().trim_start_matches('&').trim();
-    let inside = |open: &str, close: char| text.strip_prefix(open).and_then(|t| t.trim().strip_suffix(close));
-    let parts = |inner: &str| split(inner).into_iter().map(|t| written(t, generics, structs)).collect::<Option<Vec<Ty>>>();
-    if let Some(inner) = inside("(", ')') {
-        let items = parts(inner)?;
-        return Some(if items.is_empty() { Ty::Unit } else { Ty::Tuple(items) });
-    }
-    if let Some((name, inner)) = text.split_once('<') {
-        let inner = parts(inner.trim().strip_suffix('>')?)?;
-        return match (name.trim(), inner.as_slice()) {
-            ("Option", [t]) => Some(Ty::Option(Box::new(t.clone()))),
-            ("Set", [t]) => Some(Ty::Set(Box::new(t.clone()))),
-            ("Map", [k, v]) => Some(Ty::Map(Box::new(k.clone()), Box::new(v.clone()))),
-            (name, _) => structs.get(name).map(Ty::of),
-        };
-    }
-    match text {
-        "bool" => Some(Ty::Bool),
-        "usize" => Some(Ty::Nat),
-        "String" => Some(Ty::Text),
-        "Pid" => Some(Ty::Pid),
-        "Phase" => Some(Ty::Phase),
-        _ => {
-            let word = crate::word::WORDS.iter().find(|w| **w == text).map(|w| Ty::Word(w));
-            word.or_else(|| generics.get(text).or_else(|| structs.get(text)).map(Ty::of))
+        fn is_known(ty: &Ty) -> bool {
+            !matches!(ty, Ty::Var(_)) && ty.children().into_iter().all(is_known)
         }
+        Some(self.settled(ty)).filter(is_known)?.sort(structs)
     }
-}
-
-/// Splits at the commas outside all brackets.
-fn split(text: &str) -> Vec<&str> {
-    let (mut depth, mut start, mut parts) = (0, 0, vec![]);
-    for (k, c) in text.char_indices() {
-        match c {
-            '<' | '(' => depth += 1,
-            '>' | ')' => depth -= 1,
-            ',' if depth == 0 => {
-                parts.push(&text[start..k]);
-                start = k + 1;
-            }
-            _ => {}
-        }
-    }
-    if !text[start..].trim().is_empty() {
-        parts.push(&text[start..]);
-    }
-    parts
 }

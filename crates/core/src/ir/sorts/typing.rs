@@ -76,7 +76,7 @@ pub fn check(function: &Function, params: Vec<Ty>, result: Ty, written: &Written
     if errors.is_empty() {
         errors.extend(inference.unmet(written));
         errors.extend(inference.left_out());
-        errors.extend(inference.numbers().err());
+        errors.extend(inference.check_literals().err());
     }
     errors
 }

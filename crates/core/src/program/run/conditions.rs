@@ -2,8 +2,8 @@
 
 use super::{AnyValue, Bare, Frame, Step, is_so, wrong};
 use crate::ir::Op;
-use crate::machine::Stuck;
 use crate::program::code::{Code, Count, Messages, Pattern, Test};
+use crate::semantics::Stuck;
 
 impl<'a> Frame<'a> {
     pub(super) fn test(&mut self, test: &'a Test) -> Step<bool> {

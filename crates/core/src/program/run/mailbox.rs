@@ -1,10 +1,8 @@
 //! What a text computes of the messages that were heard.
 
-use super::{AnyValue, Bare, Frame, Step, entries, wrong};
+use super::{AnyValue, Bare, Frame, Step, wrong};
 use crate::Mailbox;
-use crate::program::code::{Code, Count, Each, Messages, Method};
-use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use crate::program::code::{Messages, Method};
 use std::ops::Deref;
 use std::rc::Rc;
 
@@ -59,36 +57,20 @@ impl<'a> Frame<'a> {
         })
     }
 
-    /// The messages with the key that a closure gives them.
-    fn keyed(&mut self, mailbox: &Heard<'_>, key: &'a Each<Code>) -> Step<Mailbox<(AnyValue, AnyValue)>> {
-        self.each_message(mailbox, |frame, index, m| Ok((frame.made_of(key, index)?, m.clone())))
-    }
-
-    fn rank(&mut self, count: &'a Count) -> Step<usize> {
-        Ok(self.count(count)? as usize)
-    }
-
     pub(super) fn of_mailbox(&mut self, method: &'a Method) -> Step<AnyValue> {
         let option = |message: Option<&AnyValue>| AnyValue::option(message.cloned());
         Ok(match method {
-            Method::Senders(of) => AnyValue::pids(&self.messages(of)?.senders()),
+            Method::OnMailbox(of, args, meaning) => {
+                let mailbox = self.messages(of)?;
+                meaning(&mailbox, &args.iter().map(|arg| self.eval(arg)).collect::<Step<Vec<_>>>()?)?
+            }
+            Method::Keyed(of, key, meaning) => {
+                let mailbox = self.messages(of)?;
+                meaning(&self.each_message(&mailbox, |frame, index, m| Ok((frame.made_of(key, index)?, m.clone())))?)?
+            }
             Method::From(of, process) => {
                 let (mailbox, q) = (self.messages(of)?, self.pid(process)?);
                 option(mailbox.from(q))
-            }
-            Method::Least(of) => option(self.messages(of)?.min()),
-            Method::Greatest(of) => option(self.messages(of)?.max()),
-            Method::MostOften(of) => option(self.messages(of)?.most_often()),
-            Method::MostOftenLargest(of) => option(most_often_largest(&*self.messages(of)?)),
-            Method::Ranked(of, rank) => {
-                let (mailbox, rank) = (self.messages(of)?, self.rank(rank)?);
-                option(mailbox.ranked(rank))
-            }
-            Method::MeanRanked(of, [first, step, count]) => {
-                let mailbox = self.messages(of)?;
-                let (first, step, count) = (self.rank(first)?, self.rank(step)?, self.rank(count)?);
-                let numbers = mailbox.map(|m| if let Bare::Nat(k) = m.bare { Some(k as usize) } else { None });
-                AnyValue::option(numbers.mean_ranked(first, step, count).map(|mean| AnyValue::nat(mean as u64)))
             }
             Method::Pick(of, test) => {
                 let mailbox = self.messages(of)?;
@@ -108,26 +90,9 @@ impl<'a> Frame<'a> {
                 })?;
                 option(tested.pick(|(holds, _)| *holds).map(|(_, m)| m))
             }
-            Method::MaxByKey(of, key) => {
-                let mailbox = self.messages(of)?;
-                option(self.keyed(&mailbox, key)?.max_by_key(|(key, _)| key.clone()).map(|(_, m)| m))
-            }
-            Method::MinByKey(of, key) => {
-                let mailbox = self.messages(of)?;
-                option(self.keyed(&mailbox, key)?.max_by_key(|(key, _)| Reverse(key.clone())).map(|(_, m)| m))
-            }
             Method::JoinMessages(of, made) => {
                 let indices = self.messages(of)?.indices();
                 self.joined(made, indices)?
-            }
-            Method::MergeMessages(of, made) => {
-                let mailbox = self.messages(of)?;
-                let maps = self.each_message(&mailbox, |frame, index, _| {
-                    let map = frame.made_of(made, index)?;
-                    Ok(entries(&map)?.iter().cloned().collect::<crate::Map<AnyValue, AnyValue>>())
-                })?;
-                let merged = maps.merge(Clone::clone);
-                AnyValue::bare(Bare::Map(merged.iter().map(|(k, v)| (k.clone(), v.clone())).collect()))
             }
             Method::MapMessages(of, made) => {
                 let mailbox = self.messages(of)?;
@@ -138,12 +103,4 @@ impl<'a> Frame<'a> {
             _ => return wrong("not of a mailbox"),
         })
     }
-}
-
-/// The largest among the most often received. Only mutants call it.
-fn most_often_largest(mailbox: &Mailbox<AnyValue>) -> Option<&AnyValue> {
-    let mut counts: BTreeMap<&AnyValue, usize> = BTreeMap::new();
-    mailbox.iter().for_each(|(_, m)| *counts.entry(m).or_default() += 1);
-    // Ascending values: of equal counts the last, hence largest, stays.
-    counts.into_iter().max_by_key(|(_, count)| *count).map(|(m, _)| m)
 }

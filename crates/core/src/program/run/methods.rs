@@ -1,13 +1,17 @@
 //! What a text computes of contexts, systems, options, sets and maps.
 
-use super::{AnyValue, Bare, Frame, Step, elements, entries, pid, wrong};
-use crate::machine::{Stuck, of_process};
+use super::{AnyValue, Bare, Frame, Step, elements, pid};
+use crate::Pid;
 use crate::program::code::{Code, Domain, Each, Method};
-use crate::{Phase, Pid};
+use crate::program::parts::{phase, ring_size, union};
+use crate::semantics::{caught, of_process};
 
 impl<'a> Frame<'a> {
     pub(super) fn method(&mut self, method: &'a Method) -> Step<AnyValue> {
         Ok(match method {
+            Method::Unary(of, meaning) => self.look(of, meaning)?,
+            Method::Binary(a, b, meaning) => self.look_at_both(a, b, meaning)?,
+
             Method::Id => AnyValue::pid(self.ctx()?.id()),
             Method::Coordinator => AnyValue::pid(self.ctx()?.coordinator()),
             Method::Phase => AnyValue::phase(self.ctx()?.phase()),
@@ -61,20 +65,12 @@ impl<'a> Frame<'a> {
                 Some(value) if self.holds(test, [&value])? => value.some(),
                 _ => AnyValue::NONE,
             },
-            Method::UnwrapOr(of, other) => {
-                let (value, other) = (self.eval(of)?, self.eval(other)?);
-                value.inside().unwrap_or(other)
-            }
             Method::MapOr(of, other, lambda) => {
                 let (value, other) = (self.eval(of)?, self.eval(other)?);
                 match value.inside() {
                     Some(value) => self.apply(lambda, [&value])?,
                     None => other,
                 }
-            }
-            Method::OrElse(of, other) => {
-                let (value, other) = (self.eval(of)?, self.eval(other)?);
-                if value.is_some() { value } else { other }
             }
 
             Method::SetOf(elements) => AnyValue::set(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?),
@@ -83,10 +79,6 @@ impl<'a> Frame<'a> {
                 let entry = |key: &AnyValue| Ok((key.clone(), self.apply(lambda, [key])?));
                 AnyValue::bare(Bare::Map(elements(&set)?.iter().map(entry).collect::<Step<_>>()?))
             }
-            Method::First(of) => self.look(of, |set| Ok(AnyValue::option(elements(set)?.first().cloned())))?,
-            Method::Union(a, b) => self.look_at_both(a, b, union)?,
-            Method::Intersection(a, b) => self.look_at_both(a, b, |a, b| chosen(a, b, true))?,
-            Method::Difference(a, b) => self.look_at_both(a, b, |a, b| chosen(a, b, false))?,
             Method::FilterSet(of, test) => {
                 let (set, mut kept) = (self.eval(of)?, vec![]);
                 for element in elements(&set)? {
@@ -100,47 +92,16 @@ impl<'a> Frame<'a> {
                 let set = self.eval(of)?;
                 AnyValue::set(elements(&set)?.iter().map(|element| self.apply(lambda, [element])).collect::<Step<_>>()?)
             }
-            Method::Get(map, key) => self.look_at_both(map, key, |map, key| {
-                let entries = entries(map)?;
-                Ok(AnyValue::option(entries.binary_search_by(|(k, _)| k.cmp(key)).ok().map(|place| entries[place].1.clone())))
-            })?,
-            Method::Keys(of) => self.look(of, |map| Ok(AnyValue::set(entries(map)?.iter().map(|(key, _)| key.clone()).collect())))?,
-            Method::ValuesOf(of) => {
-                self.look(of, |map| Ok(AnyValue::set(entries(map)?.iter().map(|(_, value)| value.clone()).collect())))?
-            }
-            Method::MaxKey(of) => self.look(of, |map| Ok(AnyValue::option(entries(map)?.last().map(|(key, _)| key.clone()))))?,
-            Method::MergeMaps(a, b) => self.look_at_both(a, b, |a, b| {
-                // What the first defines stays.
-                let mut merged = entries(a)?.to_vec();
-                merged.extend(entries(b)?.iter().cloned());
-                merged.sort_by(|(a, _), (b, _)| a.cmp(b));
-                merged.dedup_by(|(later, _), (first, _)| later == first);
-                Ok(AnyValue::bare(Bare::Map(merged.into())))
-            })?,
 
-            Method::Min(a, b) => self.with_both(a, b, |a, b| a.min(b).clone())?,
-            Method::Max(a, b) => self.with_both(a, b, |a, b| a.max(b).clone())?,
-            Method::PhaseNew(number) => AnyValue::phase(Phase::new(self.count(number)? as usize)),
-            Method::Rotate(phase, n) => {
-                let (phase, n) = (self.phase(phase)?, self.count(n)?);
-                AnyValue::pid(phase.rotate(some(n)?))
+            Method::Rotate(of, n) => {
+                let (phase, n) = (self.look(of, phase)?, ring_size(self.count(n)? as usize)?);
+                AnyValue::pid(caught(|| phase.rotate(n))?)
             }
-            Method::RotateFrom(phase, first, n) => {
-                let (phase, first, n) = (self.phase(phase)?, self.pid(first)?, self.count(n)?);
-                AnyValue::pid(phase.rotate_from(first, some(n)?))
-            }
-            Method::Successor(process, n) => {
-                let (process, n) = (self.pid(process)?, self.count(n)?);
-                AnyValue::pid(process.successor(some(n)?))
+            Method::RotateFrom(of, first, n) => {
+                let (phase, first, n) = (self.look(of, phase)?, self.pid(first)?, ring_size(self.count(n)? as usize)?);
+                AnyValue::pid(caught(|| phase.rotate_from(first, n))?)
             }
             of_mailbox => return self.of_mailbox(of_mailbox),
-        })
-    }
-
-    fn phase(&mut self, code: &'a Code) -> Step<Phase> {
-        self.look(code, |value| match value.bare {
-            Bare::Phase(phase) => Ok(phase),
-            _ => wrong("not a phase"),
         })
     }
 
@@ -174,21 +135,4 @@ impl<'a> Frame<'a> {
         }
         Ok(AnyValue::option(joined))
     }
-}
-
-/// The union of two sets: the join of the lattices that the library has.
-fn union(a: &AnyValue, b: &AnyValue) -> Step<AnyValue> {
-    let (a, b) = (elements(a)?, elements(b)?);
-    Ok(AnyValue::set(a.iter().chain(b).cloned().collect()))
-}
-
-/// The elements of `a` that are in `b`, or those that are not.
-fn chosen(a: &AnyValue, b: &AnyValue, inside: bool) -> Step<AnyValue> {
-    let b = elements(b)?;
-    Ok(AnyValue::set(elements(a)?.iter().filter(|v| b.binary_search(v).is_ok() == inside).cloned().collect()))
-}
-
-/// A number of processes to count around.
-fn some(n: u64) -> Step<usize> {
-    if n == 0 { Err(Box::new(Stuck::DivisionByZero)) } else { Ok(n as usize) }
 }

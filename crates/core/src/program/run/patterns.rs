@@ -1,8 +1,8 @@
 //! Patterns, and closures of values.
 
 use super::{AnyValue, Bare, Frame, Step, fields, wrong};
-use crate::machine::Stuck;
 use crate::program::code::{Filter, Lambda, Pattern};
+use crate::semantics::Stuck;
 
 impl<'a> Frame<'a> {
     /// Matches and binds. What a pattern that does not fit has bound is never read.

@@ -1,10 +1,10 @@
 //! Conditions and numbers about processes, phases, values, messages and elements.
 
 use super::{AnyValue, Bare, Frame, Step, elements, wrong};
-use crate::machine::of_process;
 use crate::program::code::{Code, Count, Domain, Each, Filter, Test};
 use crate::program::format::occurrences;
 use crate::program::subject::Processes;
+use crate::semantics::of_process;
 use crate::{Phase, Pid, Sort};
 
 impl<'a> Frame<'a> {
@@ -140,7 +140,7 @@ impl<'a> Frame<'a> {
         let (of, mut values) = (self.sight.subjects.system(system)?, vec![]);
         let processes: Vec<Pid> = self.processes(Domain::System(system))?.iter().collect();
         for state in processes.iter().flat_map(|p| [&of.now[p.index()], &of.first[p.index()]]) {
-            occurrences(&state.0, &self.program.algorithm.state, wanted, &mut |value| {
+            occurrences(&state.0, &self.program.typed.source.state, wanted, &mut |value| {
                 if !values.contains(value) {
                     values.push(value.clone());
                 }

@@ -1,12 +1,17 @@
 //! One line an expression: its value, or why the step is stuck. The variables are those of a round (`p`, `mailbox`, `ctx`) and those of
 //! a specification (`s`, `ho`), with the values given in [`value_of`].
 
+use super::subject::HeardIn;
 use super::*;
-use crate::Set;
+use crate::heard_of::HeardOfData;
 use crate::ir::sample::algorithm;
 use crate::ir::text::{parse_expr, parse_functions};
 use crate::ir::{Speaks, SpecKind, SpecText};
-use std::cell::Cell;
+use crate::machine::interpreted::evaluate;
+use crate::semantics::{Stuck, Subject};
+use crate::system::SystemData;
+use crate::typed::Ty;
+use crate::{Context, Datum, Interpreted, Machine, Set, Sort};
 
 fn datum(text: &str, sort: &Sort) -> Datum {
     Datum::parse(text, sort).expect(text)
@@ -44,43 +49,41 @@ fn heard() -> HeardOfData {
 
 /// Evaluates at process p1 of 4, in round 5 (one round a phase), coordinator p2, coin `true`, request `true`.
 fn value_of(text: &str) -> Result<String, Stuck> {
-    let (machine, e) = (Interpreted::new(algorithm()), parse_expr(text).expect(text));
-    let (system, ho, request) = (system(), heard(), Datum::Bool(true));
-    let at = Moment {
-        id: Pid::new(1),
-        n: 4,
-        round: 5,
-        phase: Phase::new(5),
-        coordinator: Pid::new(2),
-        parameters: &system.parameters,
-        coin: true,
-        request: Some(&request),
-        drew: Cell::new(false),
-    };
-    let message = &machine.algorithm.rounds[0].message;
+    let types =
+        [("p", "P"), ("mailbox", "Mailbox<(u64, Option<Phase>)>"), ("ctx", "Context"), ("s", "System"), ("ho", "HeardOf"), ("max", "u64")];
+    let body = format!("(block (let nobody (method map mailbox (lam (m) (method filter (variant Some ((0 m))) (lam (_) false))))) {text})");
+    let body = types.iter().fold(body, |body, (name, ty)| format!("(ascribe-variable {name} {ty:?} {body})"));
+    let mut algorithm = algorithm();
+    algorithm.functions.extend(parse_functions(&format!("(fn tested (p mailbox ctx s ho max) {body})")).expect(text));
+    let program = Program::new(&algorithm).map_err(|error| Stuck::Sort(error.message))?;
+    let function = program.typed.helpers.last().expect("it was added");
+    let (mut resolver, _) = Resolver::new(&program.typed);
+    let known = [Binding::Mailbox, Binding::Context, Binding::Subject(0), Binding::Subject(0)].map(Param::Known);
+    let routine = resolver.function(function, &[&[Param::Value][..], &known, &[Param::Value]].concat());
+
+    let (system, ho, message) = (system(), heard(), &algorithm.rounds[0].message);
+    let value = |sort: &Sort, datum: &Datum| Format::of(sort).value(datum).expect("it has the sort");
+    let parameters = value(&algorithm.parameters, &system.parameters);
+    let ctx = Context::new(Pid::new(1), 4, 5, Phase::new(5), Pid::new(2), Given(parameters.clone()));
+    let ctx = ctx.with_coin(true).with_request(Some(Given(AnyValue::bool(true))));
     let messages = ["(1, None)", "(2, Some(φ1))", "(4, Some(φ1))", "(1, Some(φ0))"];
-    let mailbox: Mailbox<Datum> = messages.iter().enumerate().map(|(q, m)| (Pid::new(q), datum(m, message))).collect();
-    let mut frame = Frame::new(&machine);
-    (frame.moment, frame.systems[0], frame.heard[0]) = (Some(&at), Some(&system), Some(&ho));
-    frame.vars = vec![
-        ("p", Val::Data(state(3, "Some(5)"))),
-        ("mailbox", Val::Mailbox(Arc::new(mailbox))),
-        ("ctx", Val::Context),
-        ("s", Val::System(0)),
-        ("ho", Val::HeardOf(0)),
-        ("nobody", Val::Mailbox(Arc::default())),
-        ("max", Val::Data(Datum::Nat(u64::MAX))),
-    ];
-    let scope = frame.vars.len();
-    let value = frame.eval(&e)?;
-    assert_eq!(frame.vars.len(), scope, "{text}: a name outlives its scope");
-    Ok(match value {
-        Val::Data(d) => d.to_string(),
-        Val::Outbox(outbox) => format!("{outbox:?}"),
-        Val::Progress(progress) => format!("{progress:?}"),
-        Val::Faults(faults) => format!("{faults:?}"),
-        other => format!("{other:?}"),
-    })
+    let mailbox = messages.iter().enumerate().map(|(q, m)| (Pid::new(q), value(message, &datum(m, message)))).collect();
+    let states = |all: &[Datum]| all.iter().map(|state| TextProcess(value(&algorithm.state, state))).collect::<Vec<_>>();
+    let (now, first, SystemData { round, kernel, byzantine, .. }) = (states(&system.now), states(&system.first), &system);
+    let snapshot = subject::Snapshot { now: &now, first: &first, round: *round, parameters: &parameters, kernel, byzantine };
+    let subjects = Subjects { systems: [Some(snapshot), None], heard: [Some(HeardIn { sets: &ho, parameters: &parameters }), None] };
+    let args = [value(&algorithm.state, &state(3, "Some(5)")), AnyValue::nat(u64::MAX)];
+    let shown = Frame::run_with(&program, &resolver.helpers, Sight { subjects, ..Sight::of(None, Some(&mailbox), &ctx) }, |frame| {
+        let result = frame.start(&routine, args)?;
+        let datum = |ty: &Ty, value: &AnyValue| Format::of(&program.typed.sort(ty).expect("a type of values")).datum(value);
+        Step::Ok(match &function.body.as_ref().expect("it has a body").ty {
+            Ty::Outbox(message) => format!("{:?}", frame.outbox(&result)?.map(|m| datum(message, m))),
+            Ty::Progress => format!("{:?}", answer::progress(&result).expect("an answer")),
+            Ty::Faults => format!("{:?}", answer::faults(&result).expect("a fault model")),
+            ty => datum(ty, &result).to_string(),
+        })
+    });
+    shown.map_err(|stuck| *stuck)
 }
 
 /// Each line of `table`: an expression, ` = `, its value.
@@ -113,8 +116,9 @@ fn plain_values() {
         (not true) = false
         (method min 3 2) = 2
         (method max (field p vote) (variant None ())) = Some(5)
-        (method saturating_sub 2 3) = 0
-        (method abs_diff 2 5) = 3
+        (method saturating_sub (field p x) 4) = 0
+        (method abs_diff (field p x) 5) = 2
+        (op - 1 2) = -1
         (call implies false true) = true
         (call implies true false) = false
         (field (tuple 1 2) 1) = 2
@@ -126,6 +130,9 @@ fn plain_values() {
         (variant Progress::Sync ((0 3))) = Sync(3)
         (variant Faults::Byzantine ((at_most 1))) = Byzantine { at_most: 1 }
         (call half 7) = 3
+        (method most_often_largest (method map mailbox (lam ((tp _ t)) (variant Some ((0 (op == t (variant Some ((0 (call Phase::new 1))))))))))) = Some(true)
+        (method min_by_key mailbox (lam ((tp v _)) (method abs_diff v 5))) = Some((4, Some(φ1)))
+        (method count mailbox (lam ((or (tp v (pv None ())) (tp v _))) (op == v 1))) = 2
         (method vote_of p) = Some(5)
         ",
     );
@@ -226,10 +233,10 @@ fn rounds() {
         (method rotate_from (method phase ctx) (method coordinator ctx) 4) = p3
         (method is_first (method phase ctx)) = false
         (field (method parameters ctx) f) = 1
-        (call broadcast 1) = Broadcast(Nat(1))
-        (call to (method coordinator ctx) 1) = To(p2, Nat(1))
-        (call to_all (field p seen) 1) = Each({p0: Nat(1), p2: Nat(1)})
-        (call each (field p seen) (lam (q) (if (op == q (method coordinator ctx)) (variant Some ((0 1))) (variant None ())))) = Each({p2: Nat(1)})
+        (call broadcast 1) = Broadcast(Int(1))
+        (call to (method coordinator ctx) 1) = To(p2, Int(1))
+        (call to_all (field p seen) 1) = Each({p0: Int(1), p2: Int(1)})
+        (call each (field p seen) (lam (q) (if (op == q (method coordinator ctx)) (variant Some ((0 1))) (variant None ())))) = Each({p2: Int(1)})
         (call silent) = Silent
         ",
     );
@@ -267,7 +274,7 @@ fn specifications() {
 #[test]
 fn stuck_steps() {
     let table = [
-        ("(op - 1 2)", Stuck::Underflow),
+        ("(op - 1 max)", Stuck::Underflow),
         ("(op / 1 0)", Stuck::DivisionByZero),
         ("(op % 1 0)", Stuck::DivisionByZero),
         ("(op + max 1)", Stuck::Overflow),
@@ -279,7 +286,7 @@ fn stuck_steps() {
         ("(block (let (pv None ()) (field p vote)) 1)", Stuck::NoArm),
         // Every message is looked at, also where none of the rest could change the result: as natively.
         ("(method count mailbox (lam ((tp v _)) (op == (op / 1 (op - 4 v)) 1)))", Stuck::DivisionByZero),
-        ("(method pick mailbox (lam ((tp v _)) (op == (op - 2 v) 1)))", Stuck::Underflow),
+        ("(method pick mailbox (lam ((tp v _)) (op == (op - 2 v) 7)))", Stuck::Underflow),
         ("(method map (field p vote) (lam (v) (op - 1 v)))", Stuck::Underflow),
     ];
     for (text, expected) in table {
@@ -290,24 +297,10 @@ fn stuck_steps() {
 #[test]
 fn what_has_not_the_sort_is_stuck_and_says_so() {
     let table = [
-        ("(not 1)", "Data(Nat(1)) is not a condition"),
-        ("(op + true 1)", "Data(Bool(true)) is not a number"),
-        ("(op == 1 true)", "cannot compare 1 with true"),
-        ("(field p y)", "has no field `y`"),
-        ("y", "`y` is not bound"),
-        ("(set y 1)", "`y` is not bound"),
+        ("(not 1)", "`i32` and `bool` are different types"),
         ("(set (index s (method id ctx)) p)", "cannot assign to this expression"),
-        ("(index p (method id ctx))", "only a system can be indexed"),
-        ("(call third 1)", "unknown function `third`"),
-        ("(call half 1 2)", "`half` takes 1 arguments, not 2"),
-        ("(method pop (field p seen))", "a set has no `pop`"),
-        ("(method pop mailbox)", "a mailbox has no `pop`"),
-        ("(method count mailbox 1)", "a closure is expected"),
-        ("(method contains (field p seen))", "argument 0 is missing"),
-        ("(struct Q ((f 1)))", "a field of `Q` is missing"),
-        ("(struct Nothing ())", "unknown struct `Nothing`"),
-        ("(variant Kind::Gone ())", "unknown variant `Kind::Gone`"),
-        ("(method join mailbox (lam ((tp v _)) v))", "no join of 1 and 2"),
+        ("(method len mailbox 1)", "`len` takes 0 arguments, not 1"),
+        ("(method join mailbox (lam ((tp v _)) v))", "not a set"),
     ];
     for (text, expected) in table {
         match value_of(text) {
@@ -322,8 +315,7 @@ fn a_text_whose_sorts_do_not_fit_is_not_run() {
     let mut algorithm = algorithm();
     algorithm.functions.extend(parse_functions("(fn broken (n) (op + 1 true))").expect("a function"));
     let machine = Interpreted::new(algorithm);
-    let half = machine.algorithm.function("half").expect("it is there").clone();
-    let result = Frame::new(&machine).body(&half, vec![number(4)]);
+    let result = machine.halted(&state(3, "None"));
     assert!(matches!(&result, Err(Stuck::Sort(why)) if why.contains("`broken`")), "{result:?}");
 }
 
@@ -378,4 +370,25 @@ fn specifications_speak_of_processes_that_follow_the_text() {
     assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Sort(why)) if why.contains("p3 is Byzantine")));
     let heard = HeardOfData { active: pids(&[0, 1, 2]), byzantine: pids(&[3]), heard: vec![pids(&[0, 3]); 4], ..heard() };
     assert_eq!((heard.kernel(), heard.min_len()), (pids(&[0, 3]), 2));
+}
+
+#[test]
+fn a_system_can_be_chosen_at_run_time() {
+    let (old, new) = (system(), SystemData { round: 3, ..system() });
+    for (choice, round) in [("true", 2), ("false", 3)] {
+        let text = format!("(fn f (old new) (block (let t (if {choice} old new)) (op == (method round t) {round})))");
+        assert_eq!(with_spec(Speaks::Step, &text).holds(0, Subject::Step(&old, &new)), Ok(true), "{choice}");
+    }
+}
+
+#[test]
+fn a_part_of_a_formula_is_evaluated_with_given_variables() {
+    let (machine, system) = (Interpreted::new(algorithm()), system());
+    let values = [("i", Datum::Pid(Pid::new(2))), ("k", Datum::Nat(1))];
+    let value = |text| evaluate(&machine, &parse_expr(text).expect(text), Subject::State(&system), &["s"], &values);
+    assert_eq!(value("(op + (field (index s i) x) k)"), Ok(Datum::Nat(5)));
+    assert_eq!(value("(op - k 2)"), Err(Stuck::Underflow));
+    assert_eq!(value("(ascribe \"u8\" (op + k 255))"), Err(Stuck::Overflow));
+    let size = Subject::Size(4, &system.parameters);
+    assert_eq!(evaluate(&machine, &parse_expr("(op - n (field q f))").unwrap(), size, &["n", "q"], &[]), Ok(Datum::Nat(3)));
 }

@@ -1,0 +1,63 @@
+//! The result of inference: the type of every expression, and what every name refers to.
+
+use super::Ty;
+use crate::datum::Sort;
+use crate::ir::{Expr, Lambda};
+use heardof_builtins::Builtin;
+use std::collections::{BTreeMap, HashMap};
+
+/// What a call refers to.
+#[derive(Clone, Copy)]
+pub(crate) enum Callee<'a> {
+    Builtin(Builtin),
+    Helper(&'a str),
+}
+
+/// The place where a variable is bound: the address of its name in a pattern or a parameter list.
+pub(crate) type Binder = *const u8;
+
+/// Types and meanings of the nodes of one algorithm, by address. The borrow keeps the addresses valid.
+#[derive(Default)]
+pub struct Resolution<'a> {
+    pub(super) types: HashMap<*const Expr, Ty>,
+    pub(super) closures: HashMap<*const Lambda, Vec<Ty>>,
+    pub(crate) callees: HashMap<*const Expr, Callee<'a>>,
+    pub(crate) uses: HashMap<*const Expr, Binder>,
+    pub(crate) binders: HashMap<Binder, Ty>,
+    /// For a binder in a later alternative of an or-pattern, that of the first alternative.
+    pub(crate) alternatives: HashMap<Binder, Binder>,
+    pub(crate) structs: BTreeMap<String, Sort>,
+    pub(crate) ordered: Vec<Sort>,
+    /// The types of the numbers in expressions and patterns.
+    pub(crate) literals: Vec<Ty>,
+}
+
+impl Resolution<'_> {
+    /// The type of a node of the algorithm; `None` for a closure or a foreign node.
+    pub fn ty(&self, e: &Expr) -> Option<&Ty> {
+        self.types.get(&std::ptr::from_ref(e))
+    }
+
+    /// The built-in operation that a node of the algorithm calls.
+    pub fn builtin(&self, e: &Expr) -> Option<Builtin> {
+        match self.callees.get(&std::ptr::from_ref(e))? {
+            Callee::Builtin(op) => Some(*op),
+            Callee::Helper(_) => None,
+        }
+    }
+
+    /// The type of the variable that `name` binds. `name` is borrowed from a pattern or a parameter list of the algorithm.
+    pub fn bound(&self, name: &str) -> Option<&Ty> {
+        self.binders.get(&name.as_ptr())
+    }
+
+    /// The types of the parameters of a closure of the algorithm.
+    pub fn parameters(&self, closure: &Lambda) -> &[Ty] {
+        self.closures.get(&std::ptr::from_ref(closure)).map_or(&[], Vec::as_slice)
+    }
+
+    /// The sort of a type, if it is a type of values.
+    pub fn sort(&self, ty: &Ty) -> Option<Sort> {
+        ty.sort(&self.structs)
+    }
+}

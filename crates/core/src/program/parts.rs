@@ -1,0 +1,42 @@
+//! Typed views of an [`AnyValue`]. Inference guarantees the type; a mismatch makes the step stuck.
+
+use super::step::{Step, wrong};
+use super::value::{AnyValue, Bare};
+use crate::semantics::Stuck;
+use crate::{Phase, Pid};
+
+#[inline]
+pub(super) fn pid(value: &AnyValue) -> Step<Pid> {
+    if let Bare::Pid(p) = value.bare { Ok(p) } else { wrong("not a process id") }
+}
+
+pub(super) fn phase(value: &AnyValue) -> Step<Phase> {
+    if let Bare::Phase(phase) = value.bare { Ok(phase) } else { wrong("not a phase") }
+}
+
+pub(super) fn usize(value: &AnyValue) -> Step<usize> {
+    if let Bare::Nat(k) = value.bare { Ok(k as usize) } else { wrong("not a number") }
+}
+
+#[inline]
+pub(super) fn fields(value: &AnyValue) -> Step<&[AnyValue]> {
+    if let Bare::Fields(fields) = &value.bare { Ok(fields) } else { wrong("only structs and tuples have fields") }
+}
+
+pub(super) fn elements(value: &AnyValue) -> Step<&[AnyValue]> {
+    if let Bare::Set(elements) = &value.bare { Ok(elements) } else { wrong("not a set") }
+}
+
+pub(super) fn entries(value: &AnyValue) -> Step<&[(AnyValue, AnyValue)]> {
+    if let Bare::Map(entries) = &value.bare { Ok(entries) } else { wrong("not a map") }
+}
+
+/// The union of two sets.
+pub(super) fn union(a: &AnyValue, b: &AnyValue) -> Step<AnyValue> {
+    Ok(AnyValue::set([elements(a)?, elements(b)?].concat()))
+}
+
+/// The modulus of a rotation.
+pub(super) fn ring_size(n: usize) -> Step<usize> {
+    if n == 0 { Err(Box::new(Stuck::DivisionByZero)) } else { Ok(n) }
+}

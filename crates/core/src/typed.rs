@@ -1,0 +1,159 @@
+//! The resolved, typed program that the evaluator, the checker, the prover and the printers read. **No stable API.**
+//!
+//! [`ir::Algorithm`] is the frozen input format: names without meanings, and no types. [`Typed::new`] runs inference once and builds a
+//! tree in which
+//!
+//! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a [`Constructor`];
+//! * each variable has a unique id, so no analysis deals with shadowing, and `let t = s` of a system, context, mailbox or heard-of
+//!   sets is replaced by `s`;
+//! * each expression has its type and its [`Effects`], which include those of the functions that it calls.
+//!
+//! For example, `helper(ho)` has the effect [`Effects::COIN`] if the body of `helper` contains `ho.coin(p)`.
+//!
+//! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead.
+
+mod lower;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+pub use crate::ir::sorts::Ty;
+pub use crate::ir::sorts::resolution::Resolution;
+pub use heardof_builtins::*;
+pub use tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
+
+use crate::Sort;
+use crate::ir::sorts::{SortError, resolve};
+use crate::ir::{self, Speaks, SpecKind};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// An algorithm with its names resolved and its types inferred.
+#[derive(Clone, Debug)]
+pub struct Typed {
+    /// What it was made from: names, sorts and documentation. Tools do not read the bodies there.
+    pub source: ir::Algorithm,
+    /// `init(input, ctx)`
+    pub init: Function,
+    /// `halted(self)`
+    pub halted: Option<Function>,
+    /// `coordinator(phase, n, parameters)`
+    pub coordinator: Option<Function>,
+    /// `faults(parameters)`
+    pub faults: Option<Function>,
+    /// The rounds of a phase.
+    pub rounds: Vec<Round>,
+    /// The functions that can be called, indexed by [`Callee::index`].
+    pub helpers: Vec<Function>,
+    /// The specification, in the order of [`ir::Algorithm::specs`].
+    pub specs: Vec<Spec>,
+    /// The sorts whose order some operation depends on.
+    pub ordered: Vec<Sort>,
+    /// The sorts of all literals and arithmetic results.
+    pub numbers: BTreeSet<Sort>,
+    structs: BTreeMap<String, Sort>,
+}
+
+/// A function.
+#[derive(Clone, Debug)]
+pub struct Function {
+    /// Its name.
+    pub name: String,
+    /// Its parameters.
+    pub params: Vec<Variable>,
+    /// Its body, or the reason in `#[native("reason")]`.
+    pub body: Result<Expr, String>,
+}
+
+/// A round of the phase.
+#[derive(Clone, Debug)]
+pub struct Round {
+    /// The name of the round type.
+    pub name: String,
+    /// The sort of its messages.
+    pub message: Sort,
+    /// `send(p, ctx)`
+    pub send: Function,
+    /// `update(p, mailbox, ctx)`
+    pub update: Function,
+    /// `ready(p, mailbox, ctx)`, unless it is the default.
+    pub ready: Option<Function>,
+}
+
+/// A marked function of the specification.
+#[derive(Clone, Debug)]
+pub struct Spec {
+    /// Its name.
+    pub name: String,
+    /// Its mark.
+    pub kind: SpecKind,
+    /// Its signature.
+    pub speaks: Speaks,
+    /// The function.
+    pub function: Function,
+}
+
+impl Typed {
+    /// Resolves the names of `algorithm` and infers its types.
+    ///
+    /// # Errors
+    /// If a name is unknown, the types do not fit, or helpers are recursive.
+    pub fn new(algorithm: &ir::Algorithm) -> Result<Typed, SortError> {
+        lower::algorithm(algorithm, &resolve(algorithm)?)
+    }
+
+    /// The function that a call refers to.
+    pub fn function(&self, callee: Callee) -> &Function {
+        &self.helpers[callee.index]
+    }
+
+    /// The sort of a type, if it is a type of values.
+    pub fn sort(&self, ty: &Ty) -> Option<Sort> {
+        ty.sort(&self.structs)
+    }
+
+    /// Every function, in the order of [`ir::Algorithm::all_functions`].
+    pub fn all_functions(&self) -> impl Iterator<Item = &Function> {
+        std::iter::once(&self.init)
+            .chain(&self.halted)
+            .chain(&self.coordinator)
+            .chain(&self.faults)
+            .chain(self.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready)))
+            .chain(&self.helpers[..self.source.functions.len()])
+            .chain(self.specs.iter().map(|spec| &spec.function))
+    }
+
+    /// The bodies of these functions and of all that they call, directly or not. Each callee's occurs once.
+    pub fn reachable<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>) -> Vec<&'a Expr> {
+        let mut bodies: Vec<&Expr> = roots.into_iter().filter_map(|f| f.body.as_ref().ok()).collect();
+        let mut seen = vec![false; self.helpers.len()];
+        let mut next = 0;
+        while let Some(body) = bodies.get(next).copied() {
+            body.walk(&mut |e| {
+                if let Node::Call(callee, _) = e.node
+                    && !std::mem::replace(&mut seen[callee.index], true)
+                {
+                    bodies.extend(&self.function(callee).body);
+                }
+            });
+            next += 1;
+        }
+        bodies
+    }
+}
+
+impl Function {
+    /// What a call may read or do, apart from its arguments.
+    pub fn effects(&self) -> Effects {
+        self.body.as_ref().map_or(Effects::ALL, Expr::effects)
+    }
+}
+
+impl<'a> Resolution<'a> {
+    /// Resolves the names of `algorithm` and infers its types.
+    ///
+    /// # Errors
+    /// If a name is unknown or the types do not fit.
+    pub fn of(algorithm: &'a ir::Algorithm) -> Result<Self, SortError> {
+        resolve(algorithm)
+    }
+}

@@ -1,0 +1,306 @@
+//! Builds the typed tree from the IR and the result of inference.
+
+use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
+use super::{Function, Resolution, Round, Spec, Ty, Typed};
+use crate::Sort;
+use crate::ir::sorts::resolution::{self, Binder};
+use crate::ir::sorts::{SortError, callable};
+use crate::ir::{self, ExprNode, Pat, Pos};
+use std::collections::{HashMap, HashSet};
+
+type Lowered<T> = Result<T, SortError>;
+
+/// How deep expressions may nest, counted through calls. Every tool recurses over the tree.
+const MAX_DEPTH: usize = 400;
+
+enum Helper {
+    Waiting,
+    InProgress,
+    /// With the depth of its body.
+    Done(Function, usize),
+}
+
+struct Lowering<'a> {
+    source: &'a ir::Algorithm,
+    resolution: &'a Resolution<'a>,
+    callable: Vec<&'a ir::Function>,
+    by_name: HashMap<&'a str, usize>,
+    helpers: Vec<Helper>,
+    variables: HashMap<Binder, Variable>,
+    /// The variables that are assigned as a whole.
+    assigned: HashSet<Binder>,
+    function: &'a str,
+    at: Pos,
+    depth: usize,
+    deepest: usize,
+}
+
+pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolution<'a>) -> Lowered<Typed> {
+    let mut assigned = HashSet::new();
+    let mut numbers = resolution.literals.clone();
+    for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
+        body.walk(&mut |e| {
+            if let ExprNode::Set(place, _) = &e.node {
+                assigned.extend(resolution.uses.get(&std::ptr::from_ref(&**place)).copied());
+            }
+            numbers.extend(resolution.ty(e).filter(|_| ir::sorts::calculates(resolution, e)).cloned());
+        });
+    }
+    let callable: Vec<_> = callable(source).collect();
+    let mut this = Lowering {
+        source,
+        resolution,
+        by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).collect(),
+        helpers: callable.iter().map(|_| Helper::Waiting).collect(),
+        callable,
+        variables: HashMap::new(),
+        assigned,
+        function: "",
+        at: Pos::default(),
+        depth: 0,
+        deepest: 0,
+    };
+    let helpers = (0..this.helpers.len()).map(|k| this.helper(k).cloned()).collect::<Lowered<_>>()?;
+    let mut rounds = vec![];
+    for ir::Round { name, message, send, update, ready, .. } in &source.rounds {
+        let (send, update, ready) = (this.function(send)?, this.function(update)?, this.optional(ready)?);
+        rounds.push(Round { name: name.clone(), message: message.clone(), send, update, ready });
+    }
+    let mut specs = vec![];
+    for ir::SpecText { name, kind, speaks, function, .. } in &source.specs {
+        specs.push(Spec { name: name.clone(), kind: kind.clone(), speaks: *speaks, function: this.function(function)? });
+    }
+    Ok(Typed {
+        source: source.clone(),
+        init: this.function(&source.init)?,
+        halted: this.optional(&source.halted)?,
+        coordinator: this.optional(&source.coordinator)?,
+        faults: this.optional(&source.faults)?,
+        rounds,
+        helpers,
+        specs,
+        ordered: resolution.ordered.clone(),
+        numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).collect(),
+        structs: resolution.structs.clone(),
+    })
+}
+
+impl<'a> Lowering<'a> {
+    fn error(&self, message: impl Into<String>) -> SortError {
+        SortError { function: self.function.into(), at: self.at, message: message.into() }
+    }
+
+    fn reach(&mut self, depth: usize) -> Lowered<()> {
+        self.deepest = self.deepest.max(depth);
+        if depth > MAX_DEPTH { Err(self.error(format!("expressions and calls nest more than {MAX_DEPTH} levels deep"))) } else { Ok(()) }
+    }
+
+    /// A helper is lowered before its callers, which need its effects.
+    fn helper(&mut self, index: usize) -> Lowered<&Function> {
+        if matches!(self.helpers[index], Helper::Waiting) {
+            self.helpers[index] = Helper::InProgress;
+            let outer = std::mem::replace(&mut self.deepest, self.depth);
+            let function = self.function(self.callable[index])?;
+            self.helpers[index] = Helper::Done(function, std::mem::replace(&mut self.deepest, outer) - self.depth);
+        }
+        if let Helper::Done(_, depth) = self.helpers[index] {
+            self.reach(self.depth + depth)?;
+        }
+        match &self.helpers[index] {
+            Helper::Done(function, _) => Ok(function),
+            _ => Err(self.error(format!("`{}` is recursive, which is outside the subset", self.callable[index].name))),
+        }
+    }
+
+    fn optional(&mut self, function: &'a Option<ir::Function>) -> Lowered<Option<Function>> {
+        function.as_ref().map(|function| self.function(function)).transpose()
+    }
+
+    fn function(&mut self, function: &'a ir::Function) -> Lowered<Function> {
+        let outer = std::mem::replace(&mut self.function, &function.name);
+        let params = function.params.iter().map(|name| self.bind(name)).collect();
+        let body = match &function.body {
+            Ok(body) => Ok(self.expr(body)?),
+            Err(reason) => Err(reason.clone()),
+        };
+        self.function = outer;
+        Ok(Function { name: function.name.clone(), params, body })
+    }
+
+    fn bind(&mut self, name: &str) -> Variable {
+        let mut binder = name.as_ptr();
+        while let Some(first) = self.resolution.alternatives.get(&binder) {
+            binder = *first;
+        }
+        let id = self.variables.len() as u32;
+        self.variables.entry(binder).or_insert_with(|| Variable { id, name: name.into() }).clone()
+    }
+
+    fn expr(&mut self, e: &'a ir::Expr) -> Lowered<Expr> {
+        let (e, outer) = (e.unascribed(), self.at);
+        if e.at != Pos::default() {
+            self.at = e.at;
+        }
+        self.depth += 1;
+        self.reach(self.depth)?;
+        let node = self.node(e)?;
+        let ty = match &node {
+            Node::Lambda(closure) => closure.body.ty.clone(),
+            _ => self.resolution.ty(e).ok_or_else(|| self.error("this expression has no type"))?.clone(),
+        };
+        (self.at, self.depth) = (outer, self.depth - 1);
+        Ok(Expr::new(node, ty, e.at))
+    }
+
+    fn boxed(&mut self, e: &'a ir::Expr) -> Lowered<Box<Expr>> {
+        self.expr(e).map(Box::new)
+    }
+
+    fn all(&mut self, es: impl IntoIterator<Item = &'a ir::Expr>) -> Lowered<Vec<Expr>> {
+        es.into_iter().map(|e| self.expr(e)).collect()
+    }
+
+    fn node(&mut self, e: &'a ir::Expr) -> Lowered<Node> {
+        Ok(match &e.node {
+            ExprNode::Nat(k) => Node::Nat(*k),
+            ExprNode::Bool(b) => Node::Bool(*b),
+            ExprNode::Unit => Node::Unit,
+            ExprNode::Var(name) => {
+                let variable = self.resolution.uses.get(&std::ptr::from_ref(e)).and_then(|binder| self.variables.get(binder));
+                Node::Var(variable.ok_or_else(|| self.error(format!("`{name}` is not bound")))?.clone())
+            }
+            ExprNode::Field(of, name) => self.field(of, name)?,
+            ExprNode::Index(system, process) => Node::Index(self.boxed(system)?, self.boxed(process)?),
+            ExprNode::Call(name, _) | ExprNode::Method(name, ..) => self.call(e, name)?,
+            ExprNode::Op(op, a, b) => Node::Op(*op, self.boxed(a)?, self.boxed(b)?),
+            ExprNode::Not(inner) => Node::Not(self.boxed(inner)?),
+            ExprNode::Lambda(closure) => self.closure(closure)?,
+            ExprNode::Struct(name, fields, base) => self.construct(self.structure(name)?, fields, base.as_deref())?,
+            ExprNode::Variant(name, fields) => self.construct(self.variant(name)?, fields, None)?,
+            ExprNode::Tuple(items) => Node::Tuple(self.all(items)?),
+            ExprNode::If(c, a, b) => Node::If(self.boxed(c)?, self.boxed(a)?, self.boxed(b)?),
+            ExprNode::LetCond(pat, of) => Node::LetCond(self.pattern(pat)?, self.boxed(of)?),
+            ExprNode::Match(of, arms) => Node::Match(self.boxed(of)?, arms.iter().map(|arm| self.arm(arm)).collect::<Lowered<_>>()?),
+            ExprNode::Block(statements) => self.block(statements)?,
+            ExprNode::Let(pat, value) => Node::Let(self.pattern(pat)?, self.boxed(value)?),
+            ExprNode::Set(place, value) => Node::Set(self.boxed(place)?, self.boxed(value)?),
+        })
+    }
+
+    fn field(&mut self, of: &'a ir::Expr, name: &str) -> Lowered<Node> {
+        let of = self.boxed(of)?;
+        let member = match (&of.ty, name.parse()) {
+            (Ty::Tuple(_), Ok(index)) => Member { index, name: name.into() },
+            (ty, _) => self.member(&self.structure(&ty.to_string())?.1, name)?,
+        };
+        Ok(Node::Field(of, member))
+    }
+
+    fn call(&mut self, e: &'a ir::Expr, name: &str) -> Lowered<Node> {
+        let args = self.all(e.children())?;
+        match self.resolution.callees.get(&std::ptr::from_ref(e)) {
+            Some(resolution::Callee::Builtin(op)) => Ok(Node::Builtin(*op, args)),
+            Some(resolution::Callee::Helper(name)) => {
+                let index = self.by_name[name];
+                Ok(Node::Call(Callee { index, effects: self.helper(index)?.effects() }, args))
+            }
+            None => Err(self.error(format!("the call of `{name}` is not resolved"))),
+        }
+    }
+
+    fn closure(&mut self, closure: &'a ir::Lambda) -> Lowered<Node> {
+        let typed = closure.params.iter().zip(self.resolution.parameters(closure));
+        let params = typed.map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone()))).collect::<Lowered<_>>()?;
+        Ok(Node::Lambda(Lambda { params, body: self.boxed(&closure.body)? }))
+    }
+
+    fn arm(&mut self, arm: &'a ir::Arm) -> Lowered<Arm> {
+        let pat = self.pattern(&arm.pat)?;
+        Ok(Arm { pat, guard: arm.guard.as_ref().map(|guard| self.expr(guard)).transpose()?, body: self.expr(&arm.body)? })
+    }
+
+    fn block(&mut self, statements: &'a [ir::Expr]) -> Lowered<Node> {
+        let mut kept = vec![];
+        for (k, statement) in statements.iter().enumerate() {
+            match self.alias(statement).filter(|_| k + 1 < statements.len()) {
+                Some((binder, variable)) => drop(self.variables.insert(binder, variable)),
+                None => kept.push(self.expr(statement)?),
+            }
+        }
+        Ok(Node::Block(kept))
+    }
+
+    /// `let t = s;` where `s` is not a value but something that the function queries: the binder of `t`, and `s`.
+    fn alias(&self, statement: &ir::Expr) -> Option<(Binder, Variable)> {
+        let ExprNode::Let(Pat::Bind(name), value) = &statement.node else { return None };
+        let value = value.unascribed();
+        let original = self.resolution.uses.get(&std::ptr::from_ref(value))?;
+        let is_queried = matches!(self.resolution.ty(value)?, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_));
+        let is_constant = !self.assigned.contains(original) && !self.assigned.contains(&name.as_ptr());
+        Some((name.as_ptr(), self.variables.get(original).filter(|_| is_queried && is_constant)?.clone()))
+    }
+
+    fn construct(&mut self, (constructor, names): Shape, fields: &'a [(String, ir::Expr)], base: Option<&'a ir::Expr>) -> Lowered<Node> {
+        let fields: Vec<_> = fields.iter().map(|(name, e)| Ok((self.member(&names, name)?, self.expr(e)?))).collect::<Lowered<_>>()?;
+        if base.is_none() && fields.len() != names.len() {
+            return Err(self.error(format!("{} fields expected, found {}", names.len(), fields.len())));
+        }
+        Ok(Node::Construct(constructor, fields, base.map(|base| self.boxed(base)).transpose()?))
+    }
+
+    fn pattern(&mut self, pat: &Pat) -> Lowered<Pattern> {
+        Ok(match pat {
+            Pat::Wild => Pattern::Wild,
+            Pat::Bind(name) => Pattern::Bind(self.bind(name)),
+            Pat::At(name, inner) => Pattern::At(self.bind(name), Box::new(self.pattern(inner)?)),
+            Pat::Nat(k) => Pattern::Nat(*k),
+            Pat::Bool(b) => Pattern::Bool(*b),
+            Pat::Tuple(parts) => Pattern::Tuple(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?),
+            Pat::Or(parts) => Pattern::Or(parts.iter().map(|part| self.pattern(part)).collect::<Lowered<_>>()?),
+            Pat::Variant(name, fields) => self.destructure(self.variant(name)?, fields)?,
+            Pat::Struct(name, fields) => self.destructure(self.structure(name)?, fields)?,
+        })
+    }
+
+    fn destructure(&mut self, (constructor, names): Shape, fields: &[(String, Pat)]) -> Lowered<Pattern> {
+        let fields = fields.iter().map(|(name, part)| Ok((self.member(&names, name)?, self.pattern(part)?)));
+        Ok(Pattern::Construct(constructor, fields.collect::<Lowered<_>>()?))
+    }
+
+    fn member(&self, names: &[&str], name: &str) -> Lowered<Member> {
+        let index = names.iter().position(|known| *known == name).ok_or_else(|| self.error(format!("there is no field `{name}`")))?;
+        Ok(Member { index, name: name.into() })
+    }
+
+    fn structure(&self, name: &str) -> Lowered<Shape> {
+        match if name == "Self" { Some(&self.source.state) } else { self.resolution.structs.get(name) } {
+            Some(Sort::Struct(name, fields)) => Ok((Constructor::Struct(name), fields.iter().map(|(name, _)| *name).collect())),
+            _ => Err(self.error(format!("`{name}` is not a struct"))),
+        }
+    }
+
+    fn variant(&self, path: &str) -> Lowered<Shape> {
+        if let Some((of, variant)) = path.split_once("::")
+            && let Some(Sort::Enum(of, variants)) = self.resolution.structs.get(of)
+            && let Some(index) = variants.iter().position(|(name, _)| *name == variant)
+        {
+            let (name, fields) = &variants[index];
+            return Ok((Constructor::Variant { of, index, name }, fields.iter().map(|(name, _)| *name).collect()));
+        }
+        Ok(match path {
+            "None" => (Constructor::None, vec![]),
+            "Some" => (Constructor::Some, vec!["0"]),
+            "Progress::GoAhead" => (Constructor::GoAhead, vec![]),
+            "Progress::Deadline" => (Constructor::Deadline, vec![]),
+            "Progress::Block" => (Constructor::Block, vec![]),
+            "Progress::Sync" => (Constructor::Sync, vec!["0"]),
+            "Faults::Benign" => (Constructor::Benign, vec![]),
+            "Faults::Value" => (Constructor::ValueFaults, vec!["at_most"]),
+            "Faults::Byzantine" => (Constructor::Byzantine, vec!["at_most"]),
+            _ => return Err(self.error(format!("`{path}` is not a variant"))),
+        })
+    }
+}
+
+/// A constructor and the names of its fields.
+type Shape = (Constructor, Vec<&'static str>);
