@@ -8,7 +8,7 @@
 //! | [`finite`] | models with few elements |
 //! | [`solver`], [`sexp`] | the process of an SMT solver, and its syntax |
 //! | [`smtlib`], [`solve`] | SMT-LIB files, and their answers |
-//! | [`effort`], [`clock`] | the limits of an attempt |
+//! | [`effort`], [`limit`], [`clock`] | the limits of an attempt |
 
 pub mod clause;
 pub mod clock;
@@ -20,6 +20,7 @@ pub mod ground;
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
+pub mod limit;
 pub mod pieces;
 pub mod sexp;
 pub mod smtlib;

@@ -14,6 +14,7 @@
 //! ```
 
 mod build;
+mod intern;
 pub mod linear;
 mod shape;
 mod show;
@@ -198,11 +199,24 @@ pub struct Facts {
     pub open: bool,
 }
 
+/// How large a term is when it is written out, without sharing. Both numbers saturate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Extent {
+    /// The number of nodes.
+    pub size: u32,
+    /// The number of nodes on the longest path from the root.
+    pub depth: u32,
+}
+
 /// The terms of one problem, and its symbols and variables.
 #[derive(Clone, Debug, Default)]
 pub struct Terms {
     nodes: Vec<TermNode>,
     facts: Vec<Facts>,
+    extents: Vec<Extent>,
+    /// An estimate of the memory that the terms occupy.
+    bytes: usize,
     index: Index,
     symbols: Vec<Symbol>,
     names: BTreeMap<String, Fun>,
@@ -231,6 +245,7 @@ impl Terms {
         let mut unique = stem.clone();
         let mut k = 1;
         while self.names.contains_key(&unique) {
+            crate::limit::step();
             k += 1;
             unique = format!("{stem}_{k}");
         }
@@ -270,6 +285,7 @@ impl Terms {
     }
     /// A new variable; `name` is for people.
     pub fn variable(&mut self, name: &str, sort: Sort) -> Var {
+        crate::limit::allocate(size_of::<(String, Sort)>() + name.len());
         self.variables.push((name.to_string(), sort));
         Var(self.variables.len() as u32 - 1)
     }
@@ -286,7 +302,16 @@ impl Terms {
 
     /// What `term` is.
     pub fn node(&self, term: Term) -> &TermNode {
+        crate::limit::step();
         &self.nodes[term.0 as usize]
+    }
+    /// How large it is when written out.
+    pub fn extent(&self, term: Term) -> Extent {
+        self.extents[term.0 as usize]
+    }
+    /// An estimate of the memory that all terms occupy, in bytes.
+    pub fn bytes(&self) -> usize {
+        self.bytes
     }
     /// What is known of it.
     pub fn facts(&self, term: Term) -> Facts {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`lower`], [`condition`], [`origin`] | the conditions of an algorithm, and where their hypotheses come from |
 //! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
+//! | [`requirement`] | the verdict on each marked function of the specification |
 //! | [`vacuity`] | whether hypotheses can be true |
 //! | [`minimal`], [`explain`], [`certificate`] | a proof cut down, in words, and as text that another program can check |
 //! | [`refutation`] | a counterexample in words |
@@ -25,9 +26,10 @@ pub mod origin;
 mod portfolio;
 pub mod prove;
 pub mod refutation;
+pub mod requirement;
 pub mod slice;
 pub mod vacuity;
 pub mod ways;
 
-pub use heardof_logic::{clause, clock, effort, finite, ground, sexp, smtlib, solve, solver, term};
+pub use heardof_logic::{clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term};
 use heardof_logic::{eliminate, pieces};

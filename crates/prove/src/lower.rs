@@ -23,6 +23,7 @@
 //! * `property/ROUND/PROPERTY`: the invariants before a round imply the properties of one state; the round has those of two
 //! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`: the ladder (`liveness`)
 //! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase (`halted`)
+//! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase (`blocking`)
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no number beyond its word, no division by zero, no `match` without an arm, no
 //!   rotation over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
@@ -45,10 +46,18 @@
 //! A construct that cannot be translated is an error with its position. An error in a goal or in a round puts the conditions that need it
 //! into [`Problem::uncovered`]. A hypothesis without formula is left out and is listed there as well: what is proved without it holds, and
 //! a counterexample shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
+//!
+//! # Limits
+//!
+//! One evaluation is limited in its steps and its depth, and in the size of each value (`bounds`); exceeding these is an error like any
+//! other. The lowering as a whole runs under [`crate::limit`]. When that stops it, the conditions of the completed passes remain, and no
+//! claim is covered.
 
+mod blocking;
+mod bounds;
 mod conditions;
+mod coverage;
 mod duties;
-
 mod eval;
 mod faults;
 mod halted;
@@ -71,50 +80,89 @@ mod world;
 pub use duties::is_asked;
 
 use crate::condition::Problem;
+use crate::effort::SLACK;
+use crate::limit::{self, Limits};
+use crate::requirement::{Coverage, Requirements, Subject};
 use crate::term::Terms;
 use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::widths::with_widths;
+use std::time::Duration;
 use world::World;
 pub(crate) use world::requests;
 
+/// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small part of the memory.
+const LIMITS: Limits = Limits::memory(64 << 20).and_steps(200_000_000);
+/// A shorter timeout is meant for the solver, and would make the set of conditions depend on the machine's load.
+const MIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The verification conditions of an algorithm, and the requirements that they establish.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Lowering {
+    /// The conditions.
+    pub problem: Problem,
+    /// The marked functions of the specification.
+    pub requirements: Requirements,
+}
+
 /// The verification conditions of an algorithm whose sorts are inferred, as [`describe`](heardof_core::describe()) gives it.
 pub fn lower(algorithm: &Algorithm) -> Problem {
-    let nothing = |what: String| {
-        let uncovered = vec![format!("everything: {what}")];
-        Problem { terms: Terms::new(), conditions: vec![], assumed: vec![], uncovered, ways: Ways::new() }
-    };
-    let (words_matter, wide) = match (words::matter(algorithm), with_widths(algorithm)) {
-        (Ok(matter), Ok(wide)) => (matter, wide),
-        (Err(error), _) | (_, Err(error)) => return nothing(error.to_string()),
-    };
+    lower_within(algorithm, Duration::MAX).problem
+}
+
+/// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in [`crate::effort`].
+pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
+    let limits = LIMITS.and_time(timeout.max(MIN_TIMEOUT).saturating_mul(SLACK));
+    let (problem, coverage) = assemble(algorithm, limits).unwrap_or_else(|reason| {
+        let gap = format!("everything: {reason}");
+        let problem = Problem { terms: Terms::new(), conditions: vec![], assumed: vec![], uncovered: vec![gap.clone()], ways: Ways::new() };
+        (problem, Coverage { gaps: vec![(Subject::Algorithm, gap)], ..Coverage::default() })
+    });
+    Lowering { requirements: Requirements::new(algorithm, &problem, &coverage), problem }
+}
+
+/// The error says why the algorithm has no symbols.
+fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<(Problem, Coverage), String> {
+    let words_matter = words::matter(algorithm).map_err(|error| error.to_string())?;
+    let wide = with_widths(algorithm).map_err(|error| error.to_string())?;
     let algorithm = wide.as_ref().unwrap_or(algorithm);
     let over_lattice = lattice::abstracted(algorithm);
-    let world = match World::new(over_lattice.as_ref().unwrap_or(algorithm), words_matter) {
-        Ok(world) => world,
-        Err(what) => return nothing(what),
-    };
-    let mut assembly = Assembly::new(world);
+    let start = || World::new(over_lattice.as_ref().unwrap_or(algorithm), words_matter).map(Assembly::new);
+    let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())??;
     if over_lattice.is_some() {
         // `symbols::LATTICE`
         assembly.world.terms.declare_sort("element");
     }
-    match faults::of(&mut assembly.world) {
-        Ok(faults) => assembly.world.faults = faults,
-        Err(trouble) => {
-            assembly.gap_at("everything", "faults", &trouble);
-            return assembly.finish();
+    let mut completed = 0;
+    let finished = limit::within(limits, || {
+        match faults::of(&mut assembly.world) {
+            Ok(faults) => assembly.world.faults = faults,
+            Err(trouble) => return assembly.gap_at(Subject::Algorithm, "everything", "faults", &trouble),
         }
+        let passes = [
+            Assembly::initial,
+            Assembly::inductive,
+            Assembly::properties,
+            Assembly::liveness,
+            Assembly::halted,
+            Assembly::defined,
+            Assembly::enforced,
+            Assembly::coordinated,
+            Assembly::good_rounds_end,
+            Assembly::without_formula,
+            Assembly::without_condition,
+        ];
+        for pass in passes {
+            pass(&mut assembly);
+            completed = assembly.conditions.len();
+        }
+    });
+    if let Err(exceeded) = finished {
+        // An interrupted pass may leave auxiliary conditions behind that the specification does not demand.
+        assembly.conditions.truncate(completed);
+        assembly.gap(Subject::Algorithm, "everything else", &format!("{exceeded} while the algorithm was translated to formulas"));
     }
-    assembly.initial();
-    assembly.inductive();
-    assembly.properties();
-    assembly.liveness();
-    assembly.halted();
-    assembly.defined();
-    assembly.enforced();
-    assembly.coordinated();
-    assembly.without_formula();
-    assembly.finish()
+    Ok(assembly.finish())
 }

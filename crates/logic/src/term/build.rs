@@ -2,10 +2,8 @@
 //!
 //! Worked example: `and([a, true, and([b, a])])` is `a ∧ b`; `member(e, {j | x(j) = v})` is `x(e) = v`.
 
-use super::{Facts, Fun, Sort, Term, TermNode, Terms, Var};
-
-/// A wrapped sum would be a wrong formula.
-const SMALL: &str = "the front ends limit numbers in formulas to far below 2^63";
+use super::{Fun, Sort, Term, TermNode, Terms, Var};
+use crate::limit::representable;
 
 impl Terms {
     /// A truth value.
@@ -184,7 +182,7 @@ impl Terms {
         pending.reverse();
         while let Some(part) = pending.pop() {
             match self.node(part) {
-                TermNode::Int(k) => constant = constant.checked_add(*k).expect(SMALL),
+                TermNode::Int(k) => constant = representable(constant.checked_add(*k)),
                 TermNode::Add(list) => pending.extend(list.iter().rev()),
                 _ => flat.push(part),
             }
@@ -200,8 +198,8 @@ impl Terms {
         match *self.node(a) {
             _ if k == 0 => self.int(0),
             _ if k == 1 => a,
-            TermNode::Int(x) => self.int(k.checked_mul(x).expect(SMALL)),
-            TermNode::Mul(j, inner) => self.times(k.checked_mul(j).expect(SMALL), inner),
+            TermNode::Int(x) => self.int(representable(k.checked_mul(x))),
+            TermNode::Mul(j, inner) => self.times(representable(k.checked_mul(j)), inner),
             _ => self.intern(TermNode::Mul(k, a)),
         }
     }
@@ -412,89 +410,5 @@ impl Terms {
             TermNode::Member(..) => self.member(c[0], c[1]),
             TermNode::Ite(..) => self.ite(c[0], c[1], c[2]),
         }
-    }
-
-    fn intern(&mut self, node: TermNode) -> Term {
-        if let Some(&term) = self.index.get(&node) {
-            return term;
-        }
-        let term = Term(u32::try_from(self.nodes.len()).expect("fewer than 2^32 terms"));
-        let facts = self.facts_of(&node);
-        let free = self.free_variables(&node);
-        self.nodes.push(node.clone());
-        self.facts.push(Facts { open: !free.is_empty(), ..facts });
-        self.free.push(free);
-        self.index.insert(node, term);
-        term
-    }
-    fn facts_of(&self, node: &TermNode) -> Facts {
-        let mut facts = Facts { sort: Sort::Bool, quantified: false, counts: false, open: false };
-        let mut join = |terms: &[Term]| {
-            for &t in terms {
-                facts.quantified |= self.facts(t).quantified;
-                facts.counts |= self.facts(t).counts;
-            }
-        };
-        let sort = match node {
-            TermNode::Bool(_) => Sort::Bool,
-            TermNode::Int(_) => Sort::Int,
-            TermNode::Var(v) => self.variable_sort(*v),
-            TermNode::App(fun, list) => {
-                join(list);
-                self.symbol(*fun).result
-            }
-            TermNode::And(list) | TermNode::Or(list) => {
-                join(list);
-                Sort::Bool
-            }
-            TermNode::Add(list) => {
-                join(list);
-                list.iter().map(|&t| self.sort(t)).find(|&s| s != Sort::Int).unwrap_or(Sort::Int)
-            }
-            TermNode::Not(a) => {
-                join(&[*a]);
-                Sort::Bool
-            }
-            TermNode::Mul(_, a) => {
-                join(&[*a]);
-                self.sort(*a)
-            }
-            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => {
-                join(&[*a, *b]);
-                Sort::Bool
-            }
-            TermNode::Ite(c, a, b) => {
-                join(&[*c, *a, *b]);
-                if matches!(self.node(*a), TermNode::Int(_)) { self.sort(*b) } else { self.sort(*a) }
-            }
-            TermNode::Forall(_, a) | TermNode::Exists(_, a) => {
-                join(&[*a]);
-                facts.quantified = true;
-                Sort::Bool
-            }
-            TermNode::Card(a) => {
-                join(&[*a]);
-                facts.counts = true;
-                Sort::Int
-            }
-            TermNode::Comprehension(v, _) => {
-                // What is inside a comprehension is its definition's business.
-                self.variable_sort(*v).set().expect("there are no sets of truth values or of sets")
-            }
-        };
-        Facts { sort, ..facts }
-    }
-    fn free_variables(&self, node: &TermNode) -> Box<[Var]> {
-        let mut free = std::collections::BTreeSet::new();
-        let bound: &[Var] = match node {
-            TermNode::Var(v) => return [*v].into(),
-            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => vars,
-            TermNode::Comprehension(v, _) => std::slice::from_ref(v),
-            _ => &[],
-        };
-        for child in Terms::children_of(node) {
-            free.extend(self.free(child).iter().copied().filter(|v| !bound.contains(v)));
-        }
-        free.into_iter().collect()
     }
 }

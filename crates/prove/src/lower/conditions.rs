@@ -1,5 +1,6 @@
 //! From formulas to conditions: which hypotheses, which goal, under which name.
 
+use super::bounds::checked;
 use super::eval::{Eval, Hearing, Obligation};
 use super::record::Source;
 use super::rounds::{Relation, relation};
@@ -7,8 +8,10 @@ use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
 use crate::eliminate::eliminate;
+use crate::limit;
 use crate::origin::Origin;
 use crate::pieces::goals;
+use crate::requirement::{Coverage, Subject};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos, Speaks};
@@ -31,7 +34,9 @@ pub(super) struct Assembly<'a> {
     relations: BTreeMap<(usize, usize), Lowered<Relation>>,
     pub(super) conditions: Vec<Condition>,
     pub(super) assumed: Vec<String>,
-    uncovered: Vec<String>,
+    pub(super) coverage: Coverage,
+    /// The specification functions that were the goal of a condition, apart from those about definedness.
+    pub(super) claimed: BTreeSet<usize>,
 }
 
 /// A condition's parts as far as they are known.
@@ -69,29 +74,23 @@ impl<'a> Assembly<'a> {
         let algorithm = world.algorithm;
         let zero = world.terms.int(0);
         world.follows_coordinator = Eval::new(&mut world).coordinator_text(zero).is_ok();
-        let (specs, relations) = Default::default();
-        Assembly { world, algorithm, specs, relations, conditions: vec![], assumed: vec![], uncovered: vec![] }
+        let (specs, relations, coverage, claimed) = Default::default();
+        Assembly { world, algorithm, specs, relations, conditions: vec![], assumed: vec![], coverage, claimed }
     }
 
-    pub(super) fn finish(self) -> Problem {
-        Problem {
-            terms: self.world.terms,
-            conditions: self.conditions,
-            assumed: self.assumed,
-            uncovered: self.uncovered,
-            ways: Ways::new(),
-        }
+    pub(super) fn finish(self) -> (Problem, Coverage) {
+        let mut seen = BTreeSet::new();
+        let uncovered = self.coverage.gaps.iter().map(|(_, gap)| gap).filter(|gap| seen.insert(*gap)).cloned().collect();
+        let (terms, conditions, assumed) = (self.world.terms, self.conditions, self.assumed);
+        (Problem { terms, conditions, assumed, uncovered, ways: Ways::new() }, self.coverage)
     }
 
     /// Notes what no condition covers, and why.
-    pub(super) fn gap(&mut self, name: &str, reason: &str) {
-        let gap = format!("{name}: {reason}");
-        if !self.uncovered.contains(&gap) {
-            self.uncovered.push(gap);
-        }
+    pub(super) fn gap(&mut self, subject: Subject, name: &str, reason: &str) {
+        self.coverage.gaps.push((subject, format!("{name}: {reason}")));
     }
-    pub(super) fn gap_at(&mut self, name: &str, function: &str, trouble: &Trouble) {
-        self.gap(name, &format!("`{function}`, {}: {}", trouble.at, trouble.what));
+    pub(super) fn gap_at(&mut self, subject: Subject, name: &str, function: &str, trouble: &Trouble) {
+        self.gap(subject, name, &format!("`{function}`, {}: {}", trouble.at, trouble.what));
     }
 
     // Formulas, each made once.
@@ -140,7 +139,7 @@ impl<'a> Assembly<'a> {
         };
         let result = eval.call(&spec.function, arguments).and_then(|value| eval.as_scalar(Pos::default(), value));
         let obligations = eval.obligations;
-        (result.map(|formula| eliminate(&mut self.world.terms, formula)), obligations)
+        (result.and_then(|formula| checked_without_quantifiers(&mut self.world.terms, formula)), obligations)
     }
     /// The obligations of a specification function.
     pub(super) fn obligations(&mut self, number: usize, when: When) -> Vec<Obligation> {
@@ -151,6 +150,7 @@ impl<'a> Assembly<'a> {
     pub(super) fn relation(&mut self, k: usize, step: usize) -> Lowered<Relation> {
         if !self.relations.contains_key(&(k, step)) {
             let made = relation(&mut self.world, &self.algorithm.rounds[k], step);
+            let made = made.and_then(|made| checked(&self.world.terms, made.round).map(|_| made));
             self.relations.insert((k, step), made);
         }
         self.relations[&(k, step)].clone()
@@ -240,24 +240,31 @@ impl<'a> Assembly<'a> {
     // Conditions.
 
     /// Adds the conditions for a goal, one for each of its conjuncts.
-    pub(super) fn prove(&mut self, name: &str, kind: ConditionKind, draft: &Draft, goal: Lowered<Term>, function: &str) {
-        let goal = match goal {
+    pub(super) fn prove(&mut self, subject: Subject, name: &str, kind: ConditionKind, draft: &Draft, goal: Lowered<Term>, function: &str) {
+        if let Subject::Spec(spec) = subject
+            && kind != ConditionKind::Defined
+        {
+            self.claimed.insert(spec);
+        }
+        let goal = match goal.and_then(|goal| checked(&self.world.terms, goal)) {
             Ok(goal) => goal,
-            Err(trouble) => return self.gap_at(name, function, &trouble),
+            Err(trouble) => return self.gap_at(subject, name, function, &trouble),
         };
         let parts = goals(&mut self.world.terms, goal);
         self.world.sources.splits.push((goal, parts.clone()));
         let many = parts.len() > 1;
         for (k, goal) in parts.into_iter().enumerate() {
             let stem = if many { format!("{name}.{}", k + 1) } else { name.to_string() };
-            let taken = |name: &String| self.conditions.iter().any(|c| c.name == *name);
+            let taken = |name: &String| self.conditions.iter().inspect(|_| limit::step()).any(|c| c.name == *name);
             let name = (1..).map(|k| if k == 1 { stem.clone() } else { format!("{stem}#{k}") }).find(|name| !taken(name));
             let hypotheses = draft.hypotheses.iter().filter(|h| !super::value::is_true(&self.world.terms, h.formula)).cloned().collect();
             let (name, missing) = (name.unwrap_or(stem), draft.missing.clone());
             let mut condition = Condition { name, kind, hypotheses, goal, steps: vec![], missing };
             if let Err(trouble) = self.add_facts(&mut condition, draft.boundary) {
-                return self.gap_at(&condition.name, function, &trouble);
+                return self.gap_at(subject, &condition.name, function, &trouble);
             }
+            limit::allocate(condition.hypotheses.iter().map(|h| size_of::<Hypothesis>() + h.label.len()).sum());
+            self.coverage.subjects.insert(condition.name.clone(), subject);
             self.conditions.push(condition);
         }
     }
@@ -275,7 +282,7 @@ impl<'a> Assembly<'a> {
             let before = condition.hypotheses.len();
             for fact in &self.world.facts {
                 if symbols.contains(&fact.about) && !condition.hypotheses.iter().any(|h| h.formula == fact.formula) {
-                    condition.hypotheses.push(Hypothesis { label: fact.label.clone(), formula: fact.formula });
+                    condition.hypotheses.push(Hypothesis { label: fact.label.clone(), formula: checked(&self.world.terms, fact.formula)? });
                     mentioned(&self.world.terms, fact.formula, &mut seen, &mut symbols);
                 }
             }
@@ -304,14 +311,14 @@ impl<'a> Assembly<'a> {
         let mut draft = self.draft(0);
         match self.first_states() {
             Ok(formula) => draft.assume(Origin::InitialStates, formula),
-            Err(trouble) => return self.gap_at("initial", "init", &trouble),
+            Err(trouble) => return self.gap_at(Subject::Algorithm, "initial", "init", &trouble),
         }
         let initial = self.of_kind(|kind| *kind == ir::SpecKind::Initial);
         self.assume_specs(&mut draft, Origin::Initial, &initial, Place::START);
         for spec in self.invariants(0) {
             let goal = self.spec(spec, When::At(Place::START));
             let name = self.name(spec);
-            self.prove(&format!("initial/{name}"), ConditionKind::Initial, &draft, goal, name);
+            self.prove(Subject::Spec(spec), &format!("initial/{name}"), ConditionKind::Initial, &draft, goal, name);
         }
     }
     pub(super) fn first_states(&mut self) -> Lowered<Term> {
@@ -344,7 +351,14 @@ impl<'a> Assembly<'a> {
             for spec in self.lemmas(k) {
                 let name = self.name(spec);
                 let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
-                self.prove(&format!("lemma/{}/{name}", round.name), ConditionKind::Property, &draft, goal.clone(), name);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("lemma/{}/{name}", round.name),
+                    ConditionKind::Property,
+                    &draft,
+                    goal.clone(),
+                    name,
+                );
                 match goal {
                     Ok(formula) => draft.assume(Origin::Lemma(name), formula),
                     Err(_) => draft.misses(name),
@@ -354,13 +368,20 @@ impl<'a> Assembly<'a> {
                 let name = self.name(spec);
                 let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(there)), Err);
                 let function = if trouble.is_some() { round.name.as_str() } else { name };
-                self.prove(&format!("inductive/{}/{name}", round.name), ConditionKind::Inductive, &draft, goal, function);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("inductive/{}/{name}", round.name),
+                    ConditionKind::Inductive,
+                    &draft,
+                    goal,
+                    function,
+                );
             }
             let steps = self.of_kind(|kind| *kind == ir::SpecKind::Property);
             for spec in steps.into_iter().filter(|s| self.algorithm.specs[*s].speaks == Speaks::Step) {
                 let name = self.name(spec);
                 let goal = trouble.clone().map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
-                self.prove(&format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
+                self.prove(Subject::Spec(spec), &format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
             }
         }
     }
@@ -388,10 +409,16 @@ impl<'a> Assembly<'a> {
             for spec in states.into_iter().filter(|s| self.algorithm.specs[*s].speaks != Speaks::Step) {
                 let name = self.name(spec);
                 let goal = self.spec(spec, When::At(Place::HERE));
-                self.prove(&format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
+                self.prove(Subject::Spec(spec), &format!("property/{}/{name}", round.name), ConditionKind::Property, &draft, goal, name);
             }
         }
     }
+}
+
+/// The formula without needless quantifiers, unless that makes it too large.
+fn checked_without_quantifiers(terms: &mut Terms, formula: Term) -> Lowered<Term> {
+    let formula = eliminate(terms, formula);
+    checked(terms, formula)
 }
 
 /// The symbols in a term.

@@ -13,13 +13,14 @@ use super::conditions::{Assembly, Draft, When, after};
 use super::eval::{Eval, Moment, Obligation};
 use super::record::Source;
 use super::rounds::nobody_blocks;
-use super::value::Value;
+use super::value::{Value, is_true};
 use super::world::{Lowered, Place, World};
 use crate::condition::ConditionKind;
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
+use crate::requirement::Subject;
 use crate::term::Sort;
-use heardof_core::ir::{Boundary, ExprNode, Function, Pos, Speaks, SpecKind};
+use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind};
 
 impl<'a> Assembly<'a> {
     /// No operation is undefined.
@@ -37,7 +38,7 @@ impl<'a> Assembly<'a> {
                 Ok(relation) => relation.obligations,
                 // That the round has no formula is said where its relation is needed.
                 Err(trouble) => {
-                    self.gap_at(&format!("defined/{}", round.name), &round.name, &trouble);
+                    self.gap_at(Subject::Algorithm, &format!("defined/{}", round.name), &round.name, &trouble);
                     vec![]
                 }
             };
@@ -45,14 +46,14 @@ impl<'a> Assembly<'a> {
             self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
             for (function, obligation) in obligations {
                 let draft = if function == "send" { &sending } else { &hearing };
-                self.owe(&format!("{}/{function}", round.name), function, draft, &obligation);
+                self.owe(Subject::Algorithm, &format!("{}/{function}", round.name), function, draft, &obligation);
             }
             match nobody_blocks(&mut self.world, round) {
                 Ok((_, obligations)) => {
                     let draft = self.before(k);
-                    obligations.iter().for_each(|o| self.owe(&format!("{}/ready", round.name), "ready", &draft, o));
+                    obligations.iter().for_each(|o| self.owe(Subject::Algorithm, &format!("{}/ready", round.name), "ready", &draft, o));
                 }
-                Err(trouble) => self.gap_at(&format!("defined/{}/ready", round.name), "ready", &trouble),
+                Err(trouble) => self.gap_at(Subject::Algorithm, &format!("defined/{}/ready", round.name), "ready", &trouble),
             }
         }
         for spec in 0..self.algorithm.specs.len() {
@@ -94,7 +95,7 @@ impl<'a> Assembly<'a> {
         let obligations = self.obligations(spec, when);
         if !obligations.is_empty() {
             let (draft, name) = (draft(self), self.name(spec));
-            obligations.iter().for_each(|o| self.owe(of, name, &draft, o));
+            obligations.iter().for_each(|o| self.owe(Subject::Spec(spec), of, name, &draft, o));
         }
     }
     /// What is known of first states.
@@ -124,8 +125,8 @@ impl<'a> Assembly<'a> {
             Some(k) => self.before(k),
         };
         match alone(&mut self.world, function, k.is_none()) {
-            Ok(obligations) => obligations.iter().for_each(|o| self.owe(of, name, &draft, o)),
-            Err(trouble) => self.gap_at(&format!("defined/{name}"), name, &trouble),
+            Ok(obligations) => obligations.iter().for_each(|o| self.owe(Subject::Algorithm, of, name, &draft, o)),
+            Err(trouble) => self.gap_at(Subject::Algorithm, &format!("defined/{name}"), name, &trouble),
         }
     }
     /// Every phase has a coordinator. That a text which rotates is not followed elsewhere does not make it defined.
@@ -137,37 +138,39 @@ impl<'a> Assembly<'a> {
         match Eval::new(&mut self.world).of_phase(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
             Ok(obligations) if obligations.is_empty() => (self.world.terms, self.world.rotations, self.world.facts) = before,
-            Ok(obligations) => obligations.iter().for_each(|o| self.owe("coordinator", "coordinator", &draft, o)),
-            Err(trouble) => self.gap_at("defined/coordinator", "coordinator", &trouble),
+            Ok(obligations) => obligations.iter().for_each(|o| self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)),
+            Err(trouble) => self.gap_at(Subject::Algorithm, "defined/coordinator", "coordinator", &trouble),
         }
     }
-    fn owe(&mut self, of: &str, function: &str, draft: &Draft, obligation: &Obligation) {
+    fn owe(&mut self, subject: Subject, of: &str, function: &str, draft: &Draft, obligation: &Obligation) {
         let at: Pos = obligation.at;
         let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
-        self.prove(&name, ConditionKind::Defined, draft, Ok(obligation.formula), function);
+        self.prove(subject, &name, ConditionKind::Defined, draft, Ok(obligation.formula), function);
     }
 
     /// `ready` enforces the safety predicates, or they are assumed.
     pub(super) fn enforced(&mut self) {
-        let blocks = |e: &heardof_core::ir::Expr| matches!(&e.node, ExprNode::Variant(name, _) if name == "Progress::Block");
-        let ready = self.algorithm.rounds.iter().filter_map(|r| r.ready.as_ref());
-        let some_block = ready.into_iter().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&blocks)));
-        for spec in self.of_kind(|kind| *kind == SpecKind::Safety) {
+        let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
+        if safety.is_empty() {
+            return;
+        }
+        let rounds = &self.algorithm.rounds;
+        let unblocked: Vec<_> = rounds.iter().map(|round| nobody_blocks(&mut self.world, round).map(|(formula, _)| formula)).collect();
+        // A `ready` without a formula may block.
+        let never_blocks = unblocked.iter().all(|formula| formula.as_ref().is_ok_and(|formula| is_true(&self.world.terms, *formula)));
+        for spec in safety {
             let name = self.name(spec);
-            if !some_block {
+            if never_blocks {
                 self.assumed.push(name.to_string());
                 continue;
             }
-            for (k, round) in self.algorithm.rounds.iter().enumerate() {
+            for (k, (round, unblocked)) in rounds.iter().zip(&unblocked).enumerate() {
                 let mut draft = self.draft(k);
-                let goal = match nobody_blocks(&mut self.world, round) {
-                    Ok((formula, _)) => {
-                        draft.assume(Origin::Unblocked(&round.name), formula);
-                        self.spec(spec, When::At(Place::HERE))
-                    }
-                    Err(trouble) => Err(trouble),
-                };
-                self.prove(&format!("enforced/{name}/{}", round.name), ConditionKind::Enforced, &draft, goal, name);
+                let goal = unblocked.clone().and_then(|formula| {
+                    draft.assume(Origin::Unblocked(&round.name), formula);
+                    self.spec(spec, When::At(Place::HERE))
+                });
+                self.prove(Subject::Spec(spec), &format!("enforced/{name}/{}", round.name), ConditionKind::Enforced, &draft, goal, name);
             }
         }
     }
@@ -178,7 +181,7 @@ impl<'a> Assembly<'a> {
             let when = self.when(spec, self.algorithm.rounds.len() - 1);
             if let Err(trouble) = self.spec(spec, when) {
                 let name = self.name(spec);
-                self.gap_at(name, name, &trouble);
+                self.gap_at(Subject::Spec(spec), name, name, &trouble);
             }
         }
     }

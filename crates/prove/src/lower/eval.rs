@@ -8,10 +8,11 @@
 //! Worked example: in `if let Some(v) = mailbox.from(c) { p.x = v.clone(); }` the condition is `c ∈ HO(i) ∧ has_vote(c)`, the pattern
 //! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
+use super::bounds::{Usage, check_value};
 use super::simplify::under;
 use super::value::{Fit, Value, merge};
-use super::world::{Lowered, Place, Trouble, World};
-use crate::term::{Term, TermNode, Terms, Var};
+use super::world::{Lowered, Place, Trouble, Waiting, World};
+use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 
 /// The evaluating process and its round: what `ctx` stands for.
@@ -54,6 +55,7 @@ pub(super) struct Eval<'w, 'a> {
     /// Whether what is evaluated has to be defined, or is evaluated for its value only.
     pub(super) owes: bool,
     pub(super) obligations: Vec<Obligation>,
+    usage: Usage,
 }
 
 /// How much was assumed.
@@ -67,7 +69,8 @@ pub(super) fn trouble<T>(at: Pos, what: impl Into<String>) -> Lowered<T> {
 impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn new(world: &'w mut World<'a>) -> Self {
         let (systems, heard) = ([None; 2], [None; 2]);
-        Eval { world, me: None, systems, heard, scope: vec![], known: vec![], path: vec![], vars: vec![], owes: true, obligations: vec![] }
+        let (scope, known, path, vars, obligations, usage) = Default::default();
+        Eval { world, me: None, systems, heard, scope, known, path, vars, owes: true, obligations, usage }
     }
     pub(super) fn terms(&mut self) -> &mut Terms {
         &mut self.world.terms
@@ -179,7 +182,9 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     pub(super) fn eval(&mut self, e: &'a Expr) -> Lowered<Value> {
-        let result = self.eval_node(e);
+        self.usage.enter(e.at)?;
+        let result = self.eval_node(e).and_then(|value| check_value(&self.world.terms, e.at, &value).map(|()| value));
+        self.usage.leave();
         // The nearest known place.
         result.map_err(|trouble| if trouble.at == Pos::default() { Trouble { at: e.at, ..trouble } } else { trouble })
     }
@@ -221,7 +226,11 @@ impl<'w, 'a> Eval<'w, 'a> {
             }
             ExprNode::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
             ExprNode::Struct(name, fields, base) => self.structure(e.at, name, fields, base.as_deref())?,
-            ExprNode::Variant(name, fields) => self.variant(e.at, name, fields)?,
+            ExprNode::Variant(name, fields) => match (self.variant(e.at, name, fields)?, fields.as_slice()) {
+                // Of the results of `ready`, only `Sync` has a field.
+                (Value::Progress { .. }, [(_, count)]) if self.world.waiting == Waiting::BlockOrSync => self.sync(count)?,
+                (value, _) => value,
+            },
             ExprNode::Tuple(items) => Value::Tuple(items.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?),
             ExprNode::If(c, a, b) => self.choice(e.at, c, a, b)?,
             ExprNode::Match(of, arms) => {
@@ -251,6 +260,17 @@ impl<'w, 'a> Eval<'w, 'a> {
         })
     }
 
+    /// `Sync(count)` blocks while fewer processes are known to be in the round: the process itself and those that it hears.
+    fn sync(&mut self, count: &'a Expr) -> Lowered<Value> {
+        let Some(Moment { id, step: Some(step), .. }) = self.me else { return trouble(count.at, "`Sync` outside of a round") };
+        let (count, heard) = (self.scalar(count)?, self.world.heard(step, id)?);
+        let terms = self.terms();
+        let itself = terms.singleton(id, Sort::Process);
+        let known = terms.union(heard, itself);
+        let size = terms.card(known);
+        Ok(Value::Progress { blocks: terms.lt(size, count) })
+    }
+
     /// `a || b`, left to right.
     fn disjunction(&mut self, a: &'a Expr, b: &'a Expr) -> Lowered<Value> {
         let a = self.formula(a)?;
@@ -265,8 +285,10 @@ impl<'w, 'a> Eval<'w, 'a> {
     fn condition(&mut self, e: &'a Expr) -> Lowered<Term> {
         match &e.node {
             ExprNode::Op(Op::And, a, b) => {
+                self.usage.enter(e.at)?;
                 let a = self.condition(a)?;
                 let b = self.condition(b)?;
+                self.usage.leave();
                 Ok(self.terms().and([a, b]))
             }
             ExprNode::LetCond(pattern, of) => {
@@ -318,6 +340,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             if self.vars[k].1 != value {
                 let merged = merge(&mut self.world.terms, c, value, self.vars[k].1.clone());
                 self.vars[k].1 = self.fit(at, merged)?;
+                check_value(&self.world.terms, at, &self.vars[k].1)?;
             }
         }
         let merged = merge(&mut self.world.terms, c, value_a, value_b);
@@ -342,7 +365,10 @@ impl<'w, 'a> Eval<'w, 'a> {
             c = self.terms().bool(true);
             return self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |_| Ok(Value::Unit));
         }
-        self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest))
+        self.usage.enter(at)?;
+        let value = self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest));
+        self.usage.leave();
+        value
     }
 
     fn field(&mut self, at: Pos, of: Value, name: &str) -> Lowered<Value> {

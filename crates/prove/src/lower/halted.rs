@@ -15,6 +15,7 @@ use super::value::Value;
 use super::world::{Lowered, Place};
 use crate::condition::ConditionKind;
 use crate::injected_bug::{Bug, injected};
+use crate::requirement::Subject;
 use crate::term::linear::linear;
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
@@ -45,7 +46,7 @@ impl Assembly<'_> {
             let waiting = match self.left_waiting(&terminations) {
                 Ok(waiting) => waiting,
                 Err(trouble) => {
-                    self.gap_at(&format!("liveness/halted/{}", round.name), "halted", &trouble);
+                    self.gap_at(Subject::Liveness, &format!("liveness/halted/{}", round.name), "halted", &trouble);
                     continue;
                 }
             };
@@ -61,7 +62,14 @@ impl Assembly<'_> {
                     Err(trouble) => Err(trouble),
                 };
                 let goal = enough.map(|enough| self.world.terms.implies(waiting, enough));
-                self.prove(&format!("liveness/halted/{}/{name}", round.name), ConditionKind::Liveness, &draft, goal, name);
+                self.prove(
+                    Subject::Liveness,
+                    &format!("liveness/halted/{}/{name}", round.name),
+                    ConditionKind::Liveness,
+                    &draft,
+                    goal,
+                    name,
+                );
             }
         }
     }
@@ -110,7 +118,7 @@ impl Assembly<'_> {
     }
 
     /// Whether process `p` has all of its outputs; none if it would not pass them on.
-    fn outputs(&mut self, p: Term) -> Lowered<Option<Term>> {
+    pub(super) fn outputs(&mut self, p: Term) -> Lowered<Option<Term>> {
         let algorithm = self.algorithm;
         let state = self.world.state_at(0, p)?;
         let Value::Struct(_, fields) = &state else { return Ok(None) };

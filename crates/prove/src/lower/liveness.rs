@@ -14,20 +14,22 @@ use super::conditions::{Assembly, Draft, When, after};
 use super::world::{Lowered, Place};
 use crate::condition::{Condition, ConditionKind};
 use crate::origin::Origin;
+use crate::requirement::Subject;
 use heardof_core::ir::SpecKind;
+use std::collections::BTreeSet;
 
 impl Assembly<'_> {
     /// The progress predicates of a stage at the end of a phase.
-    fn at_end(&self, stage: usize) -> Vec<usize> {
+    pub(super) fn at_end(&self, stage: usize) -> Vec<usize> {
         self.of_kind(|kind| matches!(kind, SpecKind::Progress { stage: s, before } if *s == stage && before.is_empty()))
     }
     /// Its waypoints before round `k`.
-    fn waypoints(&self, stage: usize, k: usize) -> Vec<usize> {
+    pub(super) fn waypoints(&self, stage: usize, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| matches!(kind, SpecKind::Progress { stage: s, before } if *s == stage && before.contains(name)))
     }
     /// The predicates of a good phase of a stage that speak of round `k`.
-    fn good(&self, stage: usize, k: usize) -> Vec<usize> {
+    pub(super) fn good(&self, stage: usize, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| match kind {
             SpecKind::Liveness { rounds, stage: s } => (rounds.is_empty() || rounds.contains(name)) && s.is_none_or(|s| s == stage),
@@ -35,27 +37,37 @@ impl Assembly<'_> {
         })
     }
 
-    /// All conditions of the ladder.
-    pub(super) fn liveness(&mut self) {
+    /// The stages that have a progress predicate. Stages are numbered from 1.
+    pub(super) fn stages(&self) -> BTreeSet<usize> {
         let stages = self.algorithm.specs.iter().filter_map(|s| match s.kind {
-            SpecKind::Progress { stage, .. } => Some(stage),
+            SpecKind::Progress { stage, .. } if stage > 0 => Some(stage),
             _ => None,
         });
-        let last = stages.max().unwrap_or(0);
-        for stage in 1..=last {
+        stages.collect()
+    }
+
+    /// All conditions of the ladder.
+    pub(super) fn liveness(&mut self) {
+        let stages = self.stages();
+        let last = stages.last().copied().unwrap_or(0);
+        for stage in stages {
             self.climb(stage);
             self.stays(stage);
         }
         for spec in self.of_kind(|kind| *kind == SpecKind::Termination) {
             let name = self.name(spec);
             if last == 0 {
-                self.gap(&format!("liveness/termination/{name}"), "no stage of progress implies it; add a `#[progress(stage = 1)]`");
+                self.gap(
+                    Subject::Spec(spec),
+                    &format!("liveness/termination/{name}"),
+                    "no stage of progress implies it; add a `#[progress(stage = 1)]`",
+                );
                 continue;
             }
             let mut draft = self.before(0);
             self.assume_specs(&mut draft, Origin::Progress, &self.at_end(last), Place::HERE);
             let goal = self.spec(spec, When::At(Place::HERE));
-            self.prove(&format!("liveness/termination/{name}"), ConditionKind::Liveness, &draft, goal, name);
+            self.prove(Subject::Spec(spec), &format!("liveness/termination/{name}"), ConditionKind::Liveness, &draft, goal, name);
         }
     }
 
@@ -86,11 +98,18 @@ impl Assembly<'_> {
             let mut draft = self.before(from);
             self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
             let trouble = self.assume_rounds(&mut draft, from, k, Some(stage)).err();
-            for spec in &goals {
-                let name = self.name(*spec);
+            for &spec in &goals {
+                let name = self.name(spec);
                 let there = after(k + 1 - from, ends);
-                let goal = trouble.clone().map_or_else(|| self.spec(*spec, When::At(there)), Err);
-                self.prove(&format!("liveness/{stage}/{}/{name}", round.name), ConditionKind::Liveness, &draft, goal, name);
+                let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(there)), Err);
+                self.prove(
+                    Subject::Spec(spec),
+                    &format!("liveness/{stage}/{}/{name}", round.name),
+                    ConditionKind::Liveness,
+                    &draft,
+                    goal,
+                    name,
+                );
             }
             (from, reached) = (k + 1, goals);
         }
@@ -111,7 +130,7 @@ impl Assembly<'_> {
             let name = self.name(spec);
             let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(rounds, true))), Err);
             let made = self.conditions.len();
-            self.prove(&format!("liveness/{stage}/stays/{name}"), ConditionKind::Liveness, &draft, goal, name);
+            self.prove(Subject::Spec(spec), &format!("liveness/{stage}/stays/{name}"), ConditionKind::Liveness, &draft, goal, name);
             if trouble.is_none() && rounds > 1 {
                 let last = self.stays_for_a_round(stage, rounds - 1, &reached, &[spec]);
                 let parts = &mut self.conditions[made..];
@@ -134,7 +153,7 @@ impl Assembly<'_> {
         for &spec in goals {
             let name = self.name(spec);
             let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(after(1, ends))), Err);
-            self.prove(&format!("liveness/{stage}/stays/{name}/{round}"), ConditionKind::Liveness, &draft, goal, name);
+            self.prove(Subject::Spec(spec), &format!("liveness/{stage}/stays/{name}/{round}"), ConditionKind::Liveness, &draft, goal, name);
         }
         self.conditions.split_off(made)
     }

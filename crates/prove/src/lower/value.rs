@@ -50,6 +50,17 @@ pub(super) struct Mailbox {
     pub(super) payload: Box<Value>,
 }
 
+/// How large a value is.
+#[derive(Clone, Copy, Default, Debug)]
+pub(super) struct ValueExtent {
+    /// The number of its components.
+    pub(super) parts: usize,
+    /// The largest size of one of its terms.
+    pub(super) size: u32,
+    /// The largest depth of one of its terms.
+    pub(super) depth: u32,
+}
+
 /// What does not fit; the caller knows the place.
 pub(super) type Fit<T> = Result<T, String>;
 
@@ -83,6 +94,30 @@ impl Value {
                 Some((terms.le(zero, *t), Some(Value::Scalar(*t))))
             }
             _ => None,
+        }
+    }
+    /// Adds the size of the value, written out, to `extent`.
+    pub(super) fn measure(&self, terms: &Terms, extent: &mut ValueExtent) {
+        crate::limit::step();
+        extent.parts += 1;
+        let (term, inner) = match self {
+            Value::Scalar(t) | Value::Optional(t) | Value::Progress { blocks: t } => (Some(*t), None),
+            Value::Option { some: t, value } | Value::Outbox { sent: t, message: value } => (Some(*t), value.as_deref()),
+            Value::Mailbox(m) => (Some(m.guard), Some(&*m.payload)),
+            Value::Set(set) => (*set, None),
+            Value::Tuple(items) => return items.iter().for_each(|v| v.measure(terms, extent)),
+            Value::Struct(_, fields) => return fields.iter().for_each(|(_, v)| v.measure(terms, extent)),
+            Value::Enum(_, tag, variants) => {
+                variants.iter().flatten().flatten().for_each(|v| v.measure(terms, extent));
+                (Some(*tag), None)
+            }
+            Value::Unit | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => (None, None),
+        };
+        if let Some(term) = term.map(|term| terms.extent(term)) {
+            (extent.size, extent.depth) = (extent.size.max(term.size), extent.depth.max(term.depth));
+        }
+        if let Some(inner) = inner {
+            inner.measure(terms, extent);
         }
     }
     /// The value with every term changed.

@@ -98,6 +98,15 @@ pub(super) struct LatticeSymbols {
     pub(super) joining: Option<Var>,
 }
 
+/// Which results of `ready` count as blocking.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Waiting {
+    /// Only `Block`. `Sync` guarantees nothing about the mailbox, so it enforces no predicate.
+    Block,
+    /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its round for ever.
+    BlockOrSync,
+}
+
 /// Everything that the formulas of an algorithm share.
 pub(super) struct World<'a> {
     pub(super) algorithm: &'a Algorithm,
@@ -127,6 +136,7 @@ pub(super) struct World<'a> {
     pub(super) corruption: Corruption,
     /// Numbers of words are more than values in an order: see `words`.
     pub(super) words_matter: bool,
+    pub(super) waiting: Waiting,
 }
 
 impl<'a> World<'a> {
@@ -162,6 +172,7 @@ impl<'a> World<'a> {
             faults: Faults::Benign,
             corruption: Corruption::default(),
             words_matter,
+            waiting: Waiting::Block,
         };
         let (state, parameters, input) = (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
         world.ranges(&state, &algorithm.state, &process);

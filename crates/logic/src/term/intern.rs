@@ -1,0 +1,104 @@
+//! Stores each distinct node once, with its sort, its free variables and its extent.
+
+use super::{Extent, Facts, Sort, Term, TermNode, Terms, Var};
+use crate::limit;
+
+/// The memory of a term apart from its children and free variables: two copies of the node, its table entries, and their spare capacity.
+const BYTES_PER_TERM: usize = 200;
+
+impl Terms {
+    pub(super) fn intern(&mut self, node: TermNode) -> Term {
+        limit::step();
+        if let Some(&term) = self.index.get(&node) {
+            return term;
+        }
+        let term = Term(u32::try_from(self.nodes.len()).expect("fewer than 2^32 terms"));
+        let facts = self.facts_of(&node);
+        let children = Terms::children_of(&node);
+        let free = self.free_variables(&node, &children);
+        let extent = children.iter().map(|child| self.extent(*child)).fold(Extent { size: 1, depth: 1 }, |sum, child| Extent {
+            size: sum.size.saturating_add(child.size),
+            depth: sum.depth.max(child.depth.saturating_add(1)),
+        });
+        let bytes = BYTES_PER_TERM + 2 * size_of_val(&*children) + size_of_val(&*free);
+        // This may unwind, so it comes before the first change.
+        limit::allocate(bytes);
+        self.bytes += bytes;
+        self.extents.push(extent);
+        self.nodes.push(node.clone());
+        self.facts.push(Facts { open: !free.is_empty(), ..facts });
+        self.free.push(free);
+        self.index.insert(node, term);
+        term
+    }
+    fn facts_of(&self, node: &TermNode) -> Facts {
+        let mut facts = Facts { sort: Sort::Bool, quantified: false, counts: false, open: false };
+        let mut join = |terms: &[Term]| {
+            for &t in terms {
+                facts.quantified |= self.facts(t).quantified;
+                facts.counts |= self.facts(t).counts;
+            }
+        };
+        let sort = match node {
+            TermNode::Bool(_) => Sort::Bool,
+            TermNode::Int(_) => Sort::Int,
+            TermNode::Var(v) => self.variable_sort(*v),
+            TermNode::App(fun, list) => {
+                join(list);
+                self.symbol(*fun).result
+            }
+            TermNode::And(list) | TermNode::Or(list) => {
+                join(list);
+                Sort::Bool
+            }
+            TermNode::Add(list) => {
+                join(list);
+                list.iter().map(|&t| self.sort(t)).find(|&s| s != Sort::Int).unwrap_or(Sort::Int)
+            }
+            TermNode::Not(a) => {
+                join(&[*a]);
+                Sort::Bool
+            }
+            TermNode::Mul(_, a) => {
+                join(&[*a]);
+                self.sort(*a)
+            }
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Member(a, b) => {
+                join(&[*a, *b]);
+                Sort::Bool
+            }
+            TermNode::Ite(c, a, b) => {
+                join(&[*c, *a, *b]);
+                if matches!(self.node(*a), TermNode::Int(_)) { self.sort(*b) } else { self.sort(*a) }
+            }
+            TermNode::Forall(_, a) | TermNode::Exists(_, a) => {
+                join(&[*a]);
+                facts.quantified = true;
+                Sort::Bool
+            }
+            TermNode::Card(a) => {
+                join(&[*a]);
+                facts.counts = true;
+                Sort::Int
+            }
+            TermNode::Comprehension(v, _) => {
+                // What is inside a comprehension is its definition's business.
+                self.variable_sort(*v).set().expect("there are no sets of truth values or of sets")
+            }
+        };
+        Facts { sort, ..facts }
+    }
+    fn free_variables(&self, node: &TermNode, children: &[Term]) -> Box<[Var]> {
+        let mut free = std::collections::BTreeSet::new();
+        let bound: &[Var] = match node {
+            TermNode::Var(v) => return [*v].into(),
+            TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => vars,
+            TermNode::Comprehension(v, _) => std::slice::from_ref(v),
+            _ => &[],
+        };
+        for &child in children {
+            free.extend(self.free(child).iter().copied().filter(|v| !bound.contains(v)));
+        }
+        free.into_iter().collect()
+    }
+}

@@ -1,0 +1,97 @@
+//! Checks that `ready` lets every process leave each round of a good phase.
+//!
+//! A process stays in a round while `ready` returns `Block`, or `Sync(k)` with fewer than k processes heard. A good phase in which that
+//! happens never ends, so the stage after it is never reached. `liveness/STAGE/ROUND/ready` demands that no process waits, given the
+//! invariants, the progress known before the round, and the predicates of the good round. It demands nothing once the algorithm has
+//! terminated, or a halted process forwards its outputs.
+//!
+//! Where `ready` enforces `#[safety]` predicates, it usually waits for more than they state: a majority, for "any two heard-of sets
+//! intersect". Such an algorithm relies on the network to deliver the messages that it waits for, in bad rounds too. The condition then
+//! assumes that correct running processes hear each other, and demands that this is enough.
+
+use super::conditions::{Assembly, When};
+use super::eval::Eval;
+use super::rounds::nobody_blocks;
+use super::value::is_true;
+use super::world::{Lowered, Place, Waiting};
+use crate::condition::ConditionKind;
+use crate::origin::Origin;
+use crate::requirement::Subject;
+use crate::term::{Sort, Term};
+use heardof_core::ir::SpecKind;
+
+impl Assembly<'_> {
+    /// The conditions `liveness/STAGE/ROUND/ready`.
+    pub(super) fn good_rounds_end(&mut self) {
+        let stages = self.stages();
+        if stages.is_empty() {
+            return;
+        }
+        let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
+        let enforces = !safety.is_empty() && self.assumed.is_empty();
+        for (k, round) in self.algorithm.rounds.iter().enumerate() {
+            self.world.waiting = Waiting::BlockOrSync;
+            let leaves = nobody_blocks(&mut self.world, round).map(|(formula, _)| formula);
+            self.world.waiting = Waiting::Block;
+            if leaves.as_ref().is_ok_and(|leaves| is_true(&self.world.terms, *leaves)) {
+                continue;
+            }
+            let mut goal = leaves.and_then(|leaves| self.unless_finished(leaves));
+            let delivered = match enforces.then(|| self.all_delivered()).transpose() {
+                Ok(delivered) => delivered,
+                Err(trouble) => {
+                    goal = Err(trouble);
+                    None
+                }
+            };
+            for &stage in &stages {
+                let mut draft = self.before(k);
+                let reached = if k == 0 { self.at_end(stage - 1) } else { self.waypoints(stage, k) };
+                self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
+                self.assume_specs(&mut draft, Origin::Safety, &safety, Place::HERE);
+                self.assume_specs(&mut draft, Origin::Liveness, &self.good(stage, k), Place::HERE);
+                if let Some(delivered) = delivered {
+                    draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                }
+                let name = format!("liveness/{stage}/{}/ready", round.name);
+                self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal.clone(), "ready");
+            }
+        }
+    }
+
+    /// `goal`, or the algorithm has terminated, or a halted process forwards its outputs.
+    fn unless_finished(&mut self, goal: Term) -> Lowered<Term> {
+        let mut cases = vec![goal];
+        let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        if !terminations.is_empty() {
+            let each = terminations.into_iter().map(|spec| self.spec(spec, When::At(Place::HERE))).collect::<Lowered<Vec<_>>>()?;
+            cases.push(self.world.terms.and(each));
+        }
+        let variable = self.world.terms.variable("p", Sort::Process);
+        let p = self.world.terms.var(variable);
+        if let Some(outputs) = self.outputs(p)? {
+            let mut eval = Eval::new(&mut self.world);
+            let (correct, running) = (eval.follows(p), eval.active(Place::HERE, p)?);
+            let terms = &mut self.world.terms;
+            let halted = terms.not(running);
+            let forwards = terms.and([correct, halted, outputs]);
+            cases.push(terms.exists(&[variable], forwards));
+        }
+        let any = self.world.terms.or(cases);
+        // The invariants and progress predicates among the hypotheses may share bound variables with the termination predicates.
+        Ok(self.world.terms.renamed(any))
+    }
+
+    /// Every correct process that has not halted hears every other one. Byzantine processes may stay silent.
+    fn all_delivered(&mut self) -> Lowered<Term> {
+        let variables = ["p", "q"].map(|name| self.world.terms.variable(name, Sort::Process));
+        let [p, q] = variables.map(|variable| self.world.terms.var(variable));
+        let mut eval = Eval::new(&mut self.world);
+        let (receives, sends) = (eval.counts(Place::HERE, p)?, eval.counts(Place::HERE, q)?);
+        let heard = self.world.heard(0, p)?;
+        let terms = &mut self.world.terms;
+        let (both, hears) = (terms.and([receives, sends]), terms.member(q, heard));
+        let body = terms.implies(both, hears);
+        Ok(terms.forall(&variables, body))
+    }
+}

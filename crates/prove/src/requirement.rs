@@ -1,0 +1,227 @@
+//! The verdict on each marked function of a specification.
+//!
+//! The list is made from the specification, not from the conditions, so a function that no condition looks at is reported as not covered.
+//! A requirement is proved only if its own conditions are, everything that they assume is proved or an assumption, and the algorithm's
+//! operations are defined: the formulas of a round say nothing true about a subtraction that goes below zero.
+
+use crate::condition::{Condition, Problem};
+use crate::origin::Origin;
+use heardof_core::ir::{Algorithm, SpecKind};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a condition, or the lack of one, is about.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Subject {
+    /// The function of the specification with this index.
+    Spec(usize),
+    /// Every `#[progress]` and `#[termination]` function.
+    Liveness,
+    /// The algorithm itself, and with it every claim.
+    Algorithm,
+}
+
+/// What the lowering records about its conditions.
+#[derive(Default)]
+pub(crate) struct Coverage {
+    /// By the name of the condition.
+    pub subjects: BTreeMap<String, Subject>,
+    /// What has no condition, and why.
+    pub gaps: Vec<(Subject, String)>,
+}
+
+/// The result of one condition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// Valid for every n.
+    Proved,
+    /// There is a counterexample.
+    Refuted,
+    /// Its hypotheses contradict each other.
+    Vacuous,
+    /// Neither proved nor refuted.
+    Unknown,
+}
+
+/// The verdict on a requirement.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Status {
+    /// It holds for every n, given the assumptions.
+    Proved,
+    /// It is an assumption about the network, the parameters or the inputs.
+    Assumed,
+    /// This condition of it has a counterexample.
+    Refuted(String),
+    /// Neither proved nor refuted, and why.
+    Unknown(String),
+    /// Some part of it has no condition, and why.
+    NotCovered(String),
+}
+
+impl Status {
+    /// The verdict in lower case.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Status::Proved => "proved",
+            Status::Assumed => "assumed",
+            Status::Refuted(_) => "refuted",
+            Status::Unknown(_) => "unknown",
+            Status::NotCovered(_) => "not covered",
+        }
+    }
+    /// Why it is not proved.
+    pub fn reason(&self) -> Option<&str> {
+        match self {
+            Status::Proved | Status::Assumed => None,
+            Status::Refuted(reason) | Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
+        }
+    }
+    /// Whether other proofs may rely on it.
+    pub fn is_established(&self) -> bool {
+        matches!(self, Status::Proved | Status::Assumed)
+    }
+}
+
+/// A marked function of the specification.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Requirement {
+    /// The function's name.
+    pub name: String,
+    /// Its mark.
+    pub kind: SpecKind,
+    /// The names of its conditions.
+    pub conditions: Vec<String>,
+    gaps: Vec<String>,
+    /// The requirements that its conditions assume, by name.
+    premises: BTreeSet<String>,
+    is_assumption: bool,
+}
+
+impl Requirement {
+    /// The name of its attribute.
+    pub fn mark(&self) -> &'static str {
+        match self.kind {
+            SpecKind::Initial => "initial",
+            SpecKind::Resilience => "resilience",
+            SpecKind::Safety => "safety",
+            SpecKind::Property => "property",
+            SpecKind::Lemma { .. } => "lemma",
+            SpecKind::Invariant(_) => "invariant",
+            SpecKind::Liveness { .. } => "liveness",
+            SpecKind::Progress { .. } => "progress",
+            SpecKind::Termination => "termination",
+            SpecKind::Helper => "helper",
+        }
+    }
+}
+
+/// Whether a function states something about the runs of the algorithm. The others restrict which runs there are.
+pub(crate) fn is_claim(kind: &SpecKind) -> bool {
+    match kind {
+        SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Invariant(_) | SpecKind::Progress { .. } | SpecKind::Termination => true,
+        SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Helper => false,
+    }
+}
+
+/// All marked functions of a specification, in its order.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Requirements {
+    list: Vec<Requirement>,
+    /// The conditions that the algorithm's operations are defined.
+    definedness: Vec<String>,
+}
+
+impl Requirements {
+    pub(crate) fn new(algorithm: &Algorithm, problem: &Problem, coverage: &Coverage) -> Requirements {
+        let subject = |condition: &Condition| coverage.subjects.get(&condition.name).copied().unwrap_or(Subject::Algorithm);
+        let marked = algorithm.specs.iter().enumerate().filter(|(_, spec)| spec.kind != SpecKind::Helper);
+        let list = marked.map(|(index, spec)| {
+            let is_assumption = match spec.kind {
+                SpecKind::Safety => problem.assumed.contains(&spec.name),
+                _ => !is_claim(&spec.kind),
+            };
+            let is_liveness = matches!(spec.kind, SpecKind::Progress { .. } | SpecKind::Termination);
+            let is_own = |subject: Subject| subject == Subject::Spec(index) || subject == Subject::Liveness && is_liveness;
+            let conditions: Vec<&Condition> = problem.conditions.iter().filter(|condition| is_own(subject(condition))).collect();
+            let gaps = coverage.gaps.iter().filter(|(subject, _)| is_own(*subject) || *subject == Subject::Algorithm && !is_assumption);
+            let hypotheses = conditions.iter().flat_map(|condition| &condition.hypotheses);
+            Requirement {
+                name: spec.name.clone(),
+                kind: spec.kind.clone(),
+                conditions: conditions.iter().map(|condition| condition.name.clone()).collect(),
+                gaps: gaps.map(|(_, gap)| gap.clone()).collect(),
+                premises: hypotheses.filter_map(|hypothesis| function(hypothesis.origin())).map(String::from).collect(),
+                is_assumption,
+            }
+        });
+        let definedness = problem.conditions.iter().filter(|condition| subject(condition) == Subject::Algorithm);
+        Requirements { list: list.collect(), definedness: definedness.map(|condition| condition.name.clone()).collect() }
+    }
+
+    /// The requirements.
+    pub fn iter(&self) -> impl Iterator<Item = &Requirement> {
+        self.list.iter()
+    }
+    /// Whether the specification states anything about the algorithm's runs. If it does not, valid conditions are no proof of the algorithm.
+    pub fn has_claim(&self) -> bool {
+        self.list.iter().any(|requirement| is_claim(&requirement.kind))
+    }
+
+    /// The verdict on each requirement. `outcome` gives the result of a condition by its name, or none if it was not attempted.
+    pub fn judge(&self, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Vec<(&Requirement, Status)> {
+        let mut judged: Vec<_> = self.list.iter().map(|requirement| (requirement, self.own_status(requirement, outcome))).collect();
+        // Invariants assume each other, so failures are propagated until nothing changes.
+        let mut failed: Vec<&str> = judged.iter().filter(|(_, status)| !status.is_established()).map(|(r, _)| r.name.as_str()).collect();
+        let mut next = 0;
+        while let Some(&premise) = failed.get(next) {
+            next += 1;
+            for (requirement, status) in &mut judged {
+                if *status == Status::Proved && requirement.premises.contains(premise) {
+                    *status = Status::Unknown(format!("its proof assumes `{premise}`, which is not proved"));
+                    failed.push(&requirement.name);
+                }
+            }
+        }
+        judged
+    }
+
+    /// The verdict, apart from the premises.
+    fn own_status(&self, requirement: &Requirement, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Status {
+        let first = |wanted: Option<Outcome>| requirement.conditions.iter().find(|name| outcome(name) == wanted);
+        if let Some(name) = first(Some(Outcome::Refuted)) {
+            Status::Refuted(name.clone())
+        } else if let Some(gap) = requirement.gaps.first() {
+            Status::NotCovered(gap.clone())
+        } else if let Some(name) = first(Some(Outcome::Vacuous)) {
+            Status::Unknown(format!("{name} is vacuous"))
+        } else if let Some(name) = first(Some(Outcome::Unknown)) {
+            Status::Unknown(format!("{name} is not proved"))
+        } else if let Some(name) = first(None) {
+            Status::Unknown(format!("{name} was not attempted"))
+        } else if requirement.is_assumption {
+            Status::Assumed
+        } else if requirement.conditions.is_empty() {
+            Status::NotCovered("it has no condition".into())
+        } else if let Some(name) = self.definedness.iter().find(|name| outcome(name) != Some(Outcome::Proved)) {
+            Status::Unknown(format!("its proof assumes {name}, which is not proved"))
+        } else {
+            Status::Proved
+        }
+    }
+}
+
+/// The function of the specification that a hypothesis comes from.
+fn function(origin: Origin<'_>) -> Option<&str> {
+    match origin {
+        Origin::Invariant(name)
+        | Origin::Lemma(name)
+        | Origin::Safety(name)
+        | Origin::Liveness(name)
+        | Origin::Progress(name)
+        | Origin::Resilience(name)
+        | Origin::Initial(name) => Some(name),
+        _ => None,
+    }
+}
