@@ -2,18 +2,23 @@
 
 use crate::args;
 use crate::check::threads;
-use crate::registry::Registry;
+use crate::prove::output::{self, NO_CLAIM};
+use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
 use crate::{Failure, Verdict};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
-use heardof_prove::prove::Proof;
+use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::prove::{Proof, Settings};
+use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
-use serde_json::json;
+use heardof_prove::vacuity::{self, Consistency};
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// The most seconds that the solver may take for one certificate.
 const LIMIT: u64 = 60;
@@ -37,113 +42,196 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     if texts.is_empty() {
         return Err(Failure::usage(format!("{}: no certificate (*.cert); `prove --certificates` writes them", args.folder.display())));
     }
-    let demanded = Demanded::of(registry, &args.algorithms, &texts)?;
-    let rejected = rejected(&texts, &demanded, &program);
-    let missing: Vec<&String> = demanded
-        .conditions
-        .iter()
-        .filter(|(_, files)| !files.iter().any(|f| f.iter().all(|f| texts.contains_key(f))))
-        .map(|(name, _)| name)
-        .collect();
-    let is_incomplete = args.complete && !missing.is_empty();
-    let verdict = Verdict::of(rejected.is_empty()).and(if is_incomplete { Verdict::Undecided } else { Verdict::Holds });
+    let algorithms = algorithms(registry, args, &texts)?;
+    let rejected = rejected(&texts, &algorithms, &program);
+    let mut coverage = vec![];
+    for algorithm in &algorithms {
+        let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
+        coverage.push(algorithm.coverage(&texts, &rejected, vacuous));
+    }
+    let mut verdict = Verdict::of(rejected.is_empty());
+    if args.complete {
+        verdict = coverage.iter().fold(verdict, |all, one| all.and(one.verdict()));
+    }
+    let rejected: Vec<String> = rejected.iter().map(|(file, why)| format!("{file}: {why}")).collect();
+    let missing: BTreeSet<&String> = coverage.iter().flat_map(|one| &one.missing).collect();
     let seconds = start.elapsed().as_secs_f64();
     if args.json {
-        println!("{}", json(verdict, seconds, json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing })));
+        let algorithms: Vec<Value> = coverage.iter().map(Coverage::json).collect();
+        let fields = json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing, "algorithms": algorithms });
+        println!("{}", json(verdict, seconds, fields));
         return Ok(verdict);
     }
-    demanded.sources.values().for_each(|source| println!("{source}"));
+    for Demanded { entry, .. } in &algorithms {
+        println!("{}", if entry.file.is_some() { entry.heading() } else { format!("{} (built into this program)", entry.name) });
+    }
     rejected.iter().for_each(|line| println!("REJECTED {line}"));
     missing.iter().for_each(|name| println!("no certificate: {name}"));
+    if args.complete {
+        coverage.iter().for_each(Coverage::print_objections);
+    }
     if !rejected.is_empty() {
         println!("help: if the algorithm has changed, write the certificates again with `prove --certificates`");
     }
     let lacking = if missing.is_empty() { String::new() } else { format!("; conditions WITHOUT a certificate: {}", missing.len()) };
-    println!(
-        "{} certificates: {} accepted, {} rejected{lacking} ({seconds:.2} s)",
-        texts.len(),
-        texts.len() - rejected.len(),
-        rejected.len()
-    );
+    let refused = if args.complete && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
+    let (total, accepted) = (texts.len(), texts.len() - rejected.len());
+    println!("{total} certificates: {accepted} accepted, {} rejected{lacking}{refused} ({seconds:.2} s)", rejected.len());
     Ok(verdict)
 }
 
-/// What the texts of the algorithms demand.
-#[derive(Default)]
-struct Demanded {
-    /// For each algorithm, a heading that shows where it was taken from.
-    sources: BTreeMap<String, String>,
-    /// For each file name, the condition that a certificate in this file is of.
-    texts: BTreeMap<String, String>,
-    /// For each condition of an algorithm the sets of files each of which proves it: one, or one for each of its steps.
-    conditions: BTreeMap<String, Vec<Vec<String>>>,
+/// What the source of one algorithm demands.
+struct Demanded<'a> {
+    entry: &'a Entry,
+    lowering: Lowering,
+    /// The file of each condition and each step, by its name.
+    files: BTreeMap<String, String>,
 }
 
-impl Demanded {
-    /// Of the algorithms to which some of the files belong: those that `words` name, and otherwise those of the program.
-    fn of(registry: &Registry, words: &[String], files: &BTreeMap<String, String>) -> Result<Demanded, Failure> {
-        let algorithms: BTreeSet<&str> = files.keys().filter_map(|name| name.split('.').next()).collect();
-        let given = registry.named(words)?;
-        for word in words {
-            if !registry.named(std::slice::from_ref(word))?.iter().any(|entry| algorithms.contains(entry.name.as_str())) {
-                let found = algorithms.iter().copied().collect::<Vec<_>>().join(", ");
-                return Err(Failure::usage(format!("{word}: the folder has no certificate for it, only for {found}")));
-            }
+/// The algorithms that some file belongs to, from those that the arguments name or else from the program. `--complete` also demands
+/// the named algorithms that have no file.
+fn algorithms<'a>(registry: &'a Registry, args: &args::Certify, files: &BTreeMap<String, String>) -> Result<Vec<Demanded<'a>>, Failure> {
+    let mut names: BTreeSet<&str> = files.keys().filter_map(|name| name.split('.').next()).collect();
+    let given = registry.named(&args.algorithms)?;
+    for word in &args.algorithms {
+        if !registry.named(std::slice::from_ref(word))?.iter().any(|entry| names.contains(entry.name.as_str())) {
+            let found = names.iter().copied().collect::<Vec<_>>().join(", ");
+            return Err(Failure::usage(format!("{word}: the folder has no certificate for it, only for {found}")));
         }
-        let find = |name: &&str| given.iter().find(|e| e.name == **name).copied().or_else(|| registry.find(name).ok());
-        let mut demanded = Demanded::default();
-        for entry in algorithms.iter().filter_map(find) {
-            let problem = heardof_prove::lower::lower(entry.machine.algorithm());
-            let source = if entry.file.is_some() { entry.heading() } else { format!("{} (built into this program)", entry.name) };
-            demanded.sources.insert(entry.name.clone(), source);
-            // No set of files proves what has no formula.
-            demanded.conditions.extend(problem.uncovered.iter().map(|what| (format!("{} {what}", entry.name), vec![])));
-            for condition in &problem.conditions {
-                let mut ways = vec![vec![file_name(&entry.name, &condition.name)]];
-                if !condition.steps.is_empty() {
-                    ways.push(condition.steps.iter().map(|step| file_name(&entry.name, &step.name)).collect());
-                }
-                demanded.conditions.insert(format!("{} {}", entry.name, condition.name), ways);
-                for one in std::iter::once(condition).chain(&condition.steps) {
-                    demanded.enter(&entry.name, &problem, one);
-                }
-            }
-        }
-        Ok(demanded)
     }
-    fn enter(&mut self, algorithm: &str, problem: &Problem, condition: &Condition) {
-        self.texts.insert(file_name(algorithm, &condition.name), certificate::condition(&problem.terms, condition));
+    if args.complete {
+        names.extend(given.iter().map(|entry| entry.name.as_str()));
     }
-}
-
-/// The files that are not certificates of what they should be, in the order of their names, and why. Each thread keeps a solver.
-fn rejected(files: &BTreeMap<String, String>, demanded: &Demanded, program: &Path) -> Vec<String> {
-    let check = |solver: &mut SolverProgram, (name, text): (&String, &String)| {
-        let result = match demanded.texts.get(name) {
-            Some(condition) => check_condition(text, condition, solver).map_err(|why| why.to_string()),
-            None => Err(match name.split('.').next().unwrap_or_default() {
-                algorithm if demanded.sources.contains_key(algorithm) => format!("the file name matches no condition of `{algorithm}`"),
-                algorithm => format!("unknown algorithm `{algorithm}`: name its source file after the folder"),
-            }),
-        };
-        Ok::<_, Infallible>(result.err().map(|why| format!("{name}: {why}")))
+    let find = |name: &str| given.iter().find(|entry| entry.name == name).copied().or_else(|| registry.find(name).ok());
+    let demanded = |entry: &'a Entry| {
+        let lowering = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT));
+        Demanded { entry, files: file_names(&entry.name, &lowering.problem), lowering }
     };
-    let Ok(reasons) = heardof_parallel::map(threads(None), files, || Ok(SolverProgram::z3(program, LIMIT)), check);
+    Ok(names.into_iter().filter_map(find).map(demanded).collect())
+}
+
+impl Demanded<'_> {
+    /// The condition or step whose certificate belongs in this file.
+    fn condition(&self, file: &str) -> Option<&Condition> {
+        with_steps(&self.lowering.problem).find(|condition| self.files[&condition.name] == file)
+    }
+
+    /// The conditions whose hypotheses contradict each other. Their certificates are valid and show nothing.
+    fn vacuous(&self, program: &Path) -> Result<Vec<&str>, Failure> {
+        let settings = Settings { solver: Choice::At(program.into()), seed: 0, timeout: Duration::from_secs(LIMIT), threads: 1 };
+        let problem = &self.lowering.problem;
+        let found = vacuity::consistency(problem, &settings).map_err(|e| Failure::usage(e.to_string()))?;
+        let vacuous = problem.conditions.iter().zip(found).filter(|(_, hypotheses)| *hypotheses == Consistency::Contradictory);
+        Ok(vacuous.map(|(condition, _)| condition.name.as_str()).collect())
+    }
+
+    fn coverage<'a>(
+        &'a self,
+        texts: &BTreeMap<String, String>,
+        rejected: &BTreeMap<String, String>,
+        vacuous: Vec<&'a str>,
+    ) -> Coverage<'a> {
+        let (name, Lowering { problem, requirements, .. }) = (&self.entry.name, &self.lowering);
+        // A condition has one file, or one for each of its steps.
+        let has_files = |condition: &Condition, wanted: &dyn Fn(&String) -> bool| {
+            let has_file = |condition: &Condition| wanted(&self.files[&condition.name]);
+            has_file(condition) || !condition.steps.is_empty() && condition.steps.iter().all(has_file)
+        };
+        let lacking = problem.conditions.iter().filter(|condition| !has_files(condition, &|file| texts.contains_key(file)));
+        let missing = lacking.map(|condition| &condition.name).chain(&problem.uncovered).map(|what| format!("{name} {what}")).collect();
+        let outcome = |condition: &Condition| match has_files(condition, &|file| texts.contains_key(file) && !rejected.contains_key(file)) {
+            _ if vacuous.contains(&condition.name.as_str()) => Outcome::Vacuous,
+            true => Outcome::Proved,
+            false => Outcome::Unknown,
+        };
+        let outcomes: BTreeMap<&str, Outcome> = problem.conditions.iter().map(|c| (c.name.as_str(), outcome(c))).collect();
+        let judged = requirements.judge(&|condition| outcomes.get(condition).copied());
+        Coverage { name, missing, vacuous, requirements: judged, has_claim: requirements.has_claim() }
+    }
+}
+
+/// How far the certificates prove one algorithm.
+struct Coverage<'a> {
+    name: &'a str,
+    /// The conditions without a file, and what has no condition.
+    missing: Vec<String>,
+    vacuous: Vec<&'a str>,
+    requirements: Vec<(&'a Requirement, Status)>,
+    has_claim: bool,
+}
+
+impl Coverage<'_> {
+    /// The verdict of `--complete`.
+    fn verdict(&self) -> Verdict {
+        let complete = self.has_claim && self.missing.is_empty() && self.requirements.iter().all(|(_, status)| status.is_established());
+        Verdict::of(self.vacuous.is_empty()).and(if complete { Verdict::Holds } else { Verdict::Undecided })
+    }
+
+    fn print_objections(&self) {
+        let name = self.name;
+        self.vacuous.iter().for_each(|condition| println!("VACUOUS {name} {condition}: its hypotheses contradict each other, for every n"));
+        for (requirement, status) in self.requirements.iter().filter(|(_, status)| !status.is_established()) {
+            println!("{name}: {} `{}`: {}", requirement.mark(), requirement.name, output::status_text(status));
+        }
+        if !self.has_claim {
+            println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
+        }
+    }
+
+    fn json(&self) -> Value {
+        let requirements = output::requirements(&self.requirements);
+        json!({ "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "nothing_to_prove": !self.has_claim })
+    }
+}
+
+/// The files that are not certificates of what they should be, with the reasons. Each thread keeps a solver.
+fn rejected(files: &BTreeMap<String, String>, algorithms: &[Demanded<'_>], program: &Path) -> BTreeMap<String, String> {
+    let expected = |file: &String| {
+        let name = file.split('.').next().unwrap_or_default();
+        let algorithm = algorithms.iter().find(|algorithm| algorithm.entry.name == name);
+        let algorithm = algorithm.ok_or_else(|| format!("unknown algorithm `{name}`: name its source file after the folder"))?;
+        let condition = algorithm.condition(file).ok_or_else(|| format!("the file name matches no condition of `{name}`"))?;
+        Ok((&algorithm.lowering.problem.terms, condition))
+    };
+    let jobs: Vec<(&String, &String, Result<_, String>)> = files.iter().map(|(file, text)| (file, text, expected(file))).collect();
+    let check = |solver: &mut SolverProgram, (file, text, expected): (&String, &String, Result<_, String>)| {
+        let result = expected.and_then(|(terms, condition)| {
+            check_condition(text, &certificate::condition(terms, condition), solver).map_err(|why| why.to_string())
+        });
+        Ok::<_, Infallible>(result.err().map(|why| (file.clone(), why)))
+    };
+    let Ok(reasons) = heardof_parallel::map(threads(None), jobs, || Ok(SolverProgram::z3(program, LIMIT)), check);
     reasons.into_iter().flatten().collect()
 }
 
-/// The file that a certificate is in.
-fn file_name(algorithm: &str, condition: &str) -> String {
-    format!("{algorithm}.{}.cert", condition.replace(['/', ':', '@', ' '], "_"))
+/// Every condition, followed by its steps.
+fn with_steps(problem: &Problem) -> impl Iterator<Item = &Condition> {
+    problem.conditions.iter().flat_map(|condition| std::iter::once(condition).chain(&condition.steps))
 }
 
-/// One file for each condition that was proved by ground formulas.
-pub fn write(algorithm: &str, folder: &Path, problem: &Problem, proofs: &[Proof]) -> Result<(), Failure> {
+/// The file of each condition and each step, by its name. No two share a file: `a/b_c` and `a_b/c` are told apart by a number.
+fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String> {
+    let (mut files, mut uses) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
+    for condition in with_steps(problem) {
+        files.entry(condition.name.clone()).or_insert_with(|| {
+            let stem = condition.name.replace(['/', ':', '@', ' '], "_");
+            let count = *uses.entry(stem.clone()).and_modify(|count| *count += 1).or_insert(1);
+            if count == 1 { format!("{algorithm}.{stem}.cert") } else { format!("{algorithm}.{stem}~{count}.cert") }
+        });
+    }
+    files
+}
+
+/// One file for each condition that was proved by ground formulas. `problem` may have only some of the algorithm's conditions.
+pub fn write(entry: &Entry, folder: &Path, problem: &Problem, proofs: &[Proof]) -> Result<(), Failure> {
     let failed = |path: &Path, e: std::io::Error| Failure::usage(format!("{}: {e}", path.display()));
     std::fs::create_dir_all(folder).map_err(|e| failed(folder, e))?;
+    let mut files = file_names(&entry.name, problem);
+    // The numbers depend on all conditions.
+    files.extend(file_names(&entry.name, &lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem));
     for (condition, proof) in problem.conditions.iter().zip(proofs) {
         for (name, text) in proof.certificates(condition) {
-            let path = folder.join(file_name(algorithm, &name));
+            let path = folder.join(&files[&name]);
             std::fs::write(&path, text).map_err(|e| failed(&path, e))?;
         }
     }

@@ -14,6 +14,7 @@ use heardof_prove::finite::broken::Broken;
 use heardof_prove::prove::{Proof, Verdict};
 use heardof_prove::refutation::{self, Explanation, Replay};
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// A refuted condition, explained.
 pub struct Refuted {
@@ -41,8 +42,8 @@ struct Runs {
     obstacle: Option<String>,
 }
 
-/// Explains every refuted condition.
-pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof]) -> Vec<Refuted> {
+/// Explains every refuted condition. `timeout` limits each explanation, each replay, and the runs of the checker.
+pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof], timeout: Duration) -> Vec<Refuted> {
     let pairs = || {
         problem.conditions.iter().zip(proofs).filter_map(|(condition, proof)| match &proof.verdict {
             Verdict::Refuted(model) => Some((condition, &**model)),
@@ -53,18 +54,18 @@ pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof]) -> Vec<Refute
     let largest = later.iter().map(|(_, model)| model.n as usize).max();
     let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
     let runs = largest.map(|largest| runs(&*entry.machine, largest, live));
-    pairs().map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref())).collect()
+    pairs().map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref(), timeout)).collect()
 }
 
-fn one(entry: &Entry, problem: &Problem, condition: &Condition, model: &Model, runs: Option<&Runs>) -> Refuted {
+fn one(entry: &Entry, problem: &Problem, condition: &Condition, model: &Model, runs: Option<&Runs>, timeout: Duration) -> Refuted {
     let algorithm = entry.machine.algorithm();
     let about = about(&condition.name);
-    let explanation = refutation::explain(problem, algorithm, condition, model);
+    let explanation = refutation::explain_within(problem, algorithm, condition, model, timeout);
     let runs = runs.filter(|_| condition.kind != ConditionKind::Initial).cloned();
     Refuted {
         name: condition.name.clone(),
         doc: algorithm.spec(&about).map_or(String::new(), |spec| spec.doc.replace('\n', " ")),
-        replay: refutation::replay(problem, &*entry.machine, condition, model),
+        replay: refutation::replay_within(problem, &*entry.machine, condition, model, timeout),
         advice: advice(entry, condition, &about, &explanation, runs.as_ref()),
         about,
         explanation,
@@ -182,6 +183,10 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
             "good phases do not lead to `{name}` in all runs: change the stage, the predicate or the algorithm; {}",
             command(n)
         );
+    }
+    if condition.kind == ConditionKind::Liveness && about == "ready" && entry.machine.algorithm().spec(about).is_none() {
+        return "a process waits for ever in this good round: make `ready` wait for less, or promise more in the `#[liveness]` predicate"
+            .into();
     }
     let stronger = stronger(explanation);
     match condition.kind {

@@ -8,7 +8,9 @@ use heardof_core::ir::Algorithm;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::finite::evaluate::holds;
 use heardof_prove::finite::{Model, Outcome, Sizes, search};
+use heardof_prove::limit::within;
 use heardof_prove::origin::Origin;
+use heardof_prove::prove::limits;
 use heardof_prove::solver::{Choice, Options, Solver, SolverError};
 use heardof_prove::term::{Term, Terms};
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +40,8 @@ pub struct Arena {
     /// For each round of the phase: the states before it, and the round.
     pub rounds: Vec<[Stage; 2]>,
     solver: Solver,
+    /// How to start the solver again.
+    launch: (Choice, Options),
 }
 
 /// A state, and perhaps a round from it, that satisfies what was assumed and not what was to follow.
@@ -51,10 +55,15 @@ impl Arena {
     /// # Errors
     /// When there is no solver.
     pub fn new(a: &Algorithm, solver: &Choice, seed: u32) -> Result<Arena, SolverError> {
-        let Problem { terms, conditions, .. } = heardof_prove::lower::lower(a);
-        let solver = Solver::start(solver, &Options { seed, limit: SEARCH, ..Options::default() })?;
+        Arena::of(a, heardof_prove::lower::lower(a), solver, seed)
+    }
+
+    /// The same, given the conditions.
+    pub(crate) fn of(a: &Algorithm, Problem { terms, conditions, .. }: Problem, solver: &Choice, seed: u32) -> Result<Arena, SolverError> {
+        let launch = (solver.clone(), Options { seed, limit: SEARCH, ..Options::default() });
+        let solver = Solver::start(&launch.0, &launch.1)?;
         let (here, first) = Default::default();
-        let mut arena = Arena { terms, here, first, rounds: vec![Default::default(); a.rounds.len()], solver };
+        let mut arena = Arena { terms, here, first, rounds: vec![Default::default(); a.rounds.len()], solver, launch };
         conditions.into_iter().for_each(|c| arena.take(a, c));
         arena.only_known();
         Ok(arena)
@@ -160,9 +169,16 @@ impl Arena {
         }
         let all = self.terms.and(goals);
         formulas.push(self.terms.not(all));
-        match search(&mut self.solver, &self.terms, &formulas, &Sizes { from: n, to: n })? {
-            Outcome::Found(model) => Ok(Some(Counterexample { model })),
-            Outcome::NotFound(_) => Ok(None),
+        let work = || search(&mut self.solver, &self.terms, &formulas, &Sizes { from: n, to: n });
+        match within(limits(SEARCH, Duration::ZERO), work) {
+            Ok(Ok(Outcome::Found(model))) => Ok(Some(Counterexample { model })),
+            Ok(Ok(Outcome::NotFound(_))) => Ok(None),
+            Ok(Err(error)) if !error.is_limit() => Err(error),
+            // Counterexamples only guide the search, so one that is not found within the limits does no harm.
+            Ok(Err(_)) | Err(_) => {
+                self.solver = Solver::start(&self.launch.0, &self.launch.1)?;
+                Ok(None)
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 //! Invariants from the text of an algorithm: what `heardof prove --infer` does.
 //!
-//! Whatever the specification argues with is deleted first: invariants, ladder, good rounds. Then
+//! The search does not assume what the specification argues with: invariants, lemmas, progress, good rounds.
 //!
 //! 1. [`templates`] are filled with the words of the text ([`vocabulary`]): the candidates, each before each round of a phase, an *item*
 //! 2. the checker explores n = 1..3 with two values and drops every item that is false in a reachable state
@@ -8,8 +8,10 @@
 //! 4. [`select`] chooses, counterexample by counterexample, the few items that the demanded properties need
 //! 5. the prover (`proof`) proves, for every n, that the chosen items are inductive and imply the properties; where it does not, the choice
 //!    is made anew: with larger counterexamples if it found one, else without what it could not prove, as far as that can be avoided
+//! 6. the whole written specification is proved with the inferred invariants added (`complete`); if a written invariant fails, steps 3 to 6
+//!    are repeated with the written invariants among the goals of the search
 //!
-//! Nothing rests on steps 1 to 4: what is printed was proved in step 5, or is not called proved.
+//! Nothing rests on steps 1 to 4: what is printed was proved in steps 5 and 6, or is not called proved.
 //!
 //! Worked example: One-Third Rule has 10 candidates. Two are false in a reachable state, four processes refute two more, and two of the
 //! others are enough: two thirds hold every decided value, and estimates are inputs.
@@ -17,6 +19,7 @@
 pub mod arena;
 mod build;
 pub mod candidate;
+mod complete;
 pub mod houdini;
 mod proof;
 pub mod select;
@@ -31,6 +34,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
 use heardof_prove::clock::Stopwatch;
+use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::Proof;
 use heardof_prove::solver::{Choice, SolverError};
 use proof::Outcome;
@@ -103,7 +107,7 @@ pub struct Property {
 /// What was inferred.
 #[derive(Debug)]
 pub struct Report {
-    /// The names of what was deleted from the specification.
+    /// The names of the written invariants. The search does not assume them; they remain goals.
     pub deleted: Vec<String>,
     /// What each template gave.
     pub drawn: Vec<Drawn>,
@@ -111,7 +115,7 @@ pub struct Report {
     pub left: Left,
     /// The invariants: each is proved to be inductive together with the others.
     pub invariants: Vec<SpecText>,
-    /// The proofs of their conditions and of the properties.
+    /// The proofs of all conditions of the specification with these invariants.
     pub proofs: Vec<Proof>,
     /// The verdict on each safety property.
     pub properties: Vec<Property>,
@@ -122,10 +126,22 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether every safety property is proved.
+    /// Whether there is a safety property, and every one is proved. [`Inference`] has the other requirements.
     pub fn holds(&self) -> bool {
-        self.properties.iter().all(|p| p.missing.is_empty())
+        !self.properties.is_empty() && self.properties.iter().all(|p| p.missing.is_empty())
     }
+}
+
+/// What was inferred, with the problem that was proved at the end.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Inference {
+    /// The search and its result. Its proofs are in the order of the conditions of `lowering`.
+    pub report: Report,
+    /// The algorithm with the inferred invariants added to its specification.
+    pub algorithm: Algorithm,
+    /// Its conditions and requirements.
+    pub lowering: Lowering,
 }
 
 /// Why nothing was inferred.
@@ -162,30 +178,67 @@ impl From<SolverError> for InferError {
 /// # Errors
 /// When the algorithm is outside of what checker and prover cover, or there is no solver. That nothing was found is no error.
 pub fn infer(a: &Algorithm, settings: &Settings, progress: &(dyn Fn(String) + Sync)) -> Result<Report, InferError> {
+    Ok(infer_and_prove(a, settings, settings.condition, progress)?.report)
+}
+
+/// As [`infer`]. `timeout` limits each condition of the final proof of the whole specification.
+///
+/// # Errors
+/// As [`infer`].
+pub fn infer_and_prove(
+    a: &Algorithm,
+    settings: &Settings,
+    timeout: Duration,
+    progress: &(dyn Fn(String) + Sync),
+) -> Result<Inference, InferError> {
     let bare = candidate::bare(a);
-    let candidates = candidate::candidates(&bare, &vocabulary::Vocabulary::of(&bare));
-    let deleted = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Invariant(_))).map(|s| s.name.clone()).collect();
-    let mut search = Search { bare: &bare, candidates: &candidates, settings, progress, clock: Stopwatch::start(), left: Left::default() };
+    let mut candidates = candidate::candidates(&bare, &vocabulary::Vocabulary::of(&bare));
+    // Invariants of an earlier inference may have been pasted into the specification.
+    for candidate in &mut candidates {
+        while a.spec(&candidate.name).is_some() {
+            candidate.name += "_inferred";
+        }
+    }
+    let (clock, left) = (Stopwatch::start(), Left::default());
+    let mut search = Search { written: a, bare: &bare, candidates: &candidates, settings, progress, clock, left };
     let alive = search.explored()?;
-    let outcome = search.attempts(alive)?;
+    let mut outcome = search.attempts(alive.clone())?;
+    let mut completed = search.complete(&outcome, timeout)?;
+
+    let written_invariants: Vec<&SpecText> = a.specs.iter().filter(|s| matches!(s.kind, SpecKind::Invariant(_))).collect();
+    if completed.has_unproved_invariant() && !search.late() {
+        let mut demanding = bare.clone();
+        demanding.specs.extend(written_invariants.iter().map(|&spec| SpecText { kind: SpecKind::Property, ..spec.clone() }));
+        let mut second = Search { bare: &demanding, ..search };
+        let stronger = second.attempts(alive)?;
+        let recompleted = second.complete(&stronger, timeout)?;
+        if recompleted.unproved() < completed.unproved() {
+            (outcome, completed, search.left) = (stronger, recompleted, second.left);
+        }
+    }
+
     let drawn = TEMPLATES.iter().enumerate().map(|(k, t)| {
         let count = candidates.iter().filter(|c| c.template == k).count();
         Drawn { template: t.name, says: t.says, candidates: count }
     });
-    Ok(Report {
-        deleted,
+    let report = Report {
+        deleted: written_invariants.iter().map(|spec| spec.name.clone()).collect(),
         drawn: drawn.collect(),
         left: search.left,
         needed: outcome.items.len(),
         invariants: outcome.invariants,
-        proofs: outcome.proofs,
-        properties: outcome.properties,
+        properties: completed.properties(),
+        proofs: completed.proofs,
         hurried: search.late(),
-    })
+    };
+    Ok(Inference { report, algorithm: completed.algorithm, lowering: completed.lowering })
 }
 
 /// Everything that the steps share.
+#[derive(Clone, Copy)]
 struct Search<'a> {
+    written: &'a Algorithm,
+    /// The algorithm with the goals of the search as its properties.
     bare: &'a Algorithm,
     candidates: &'a [Candidate],
     settings: &'a Settings,
@@ -207,6 +260,9 @@ impl Search<'_> {
         let algorithm = self.with(&alive, false)?;
         let machine = Interpreted::new(algorithm.clone());
         for n in 1..=LARGEST_EXPLORED {
+            if n > 1 && self.late() {
+                break;
+            }
             (self.progress)(format!("exploring n = {n}: {} candidates", alive.len()));
             let phases = (rounds > 1).then_some(PHASES);
             let options = Options { n: Some(n..=n), phases, limit_states: MOST_STATES, ..Options::default() };
@@ -233,7 +289,10 @@ impl Search<'_> {
     /// Chooses and proves until all is proved, the same choice comes again, or the time is up; then settles for the best attempt.
     fn attempts(&mut self, explored: BTreeSet<Item>) -> Result<Outcome, InferError> {
         (self.progress)(format!("lowering {} candidates", explored.len()));
-        let mut arena = Arena::new(&self.with(&explored, true)?, &self.settings.solver, self.settings.seed)?;
+        let algorithm = self.with(&explored, true)?;
+        let mut problem = lower_within(&algorithm, self.settings.budget).problem;
+        problem.conditions.retain(|condition| self.is_demanded(&condition.name));
+        let mut arena = Arena::of(&algorithm, problem, &self.settings.solver, self.settings.seed)?;
         let (mut alive, mut largest) = (arena.items(), LARGEST_SEARCHED);
         let mut attempts: Vec<Outcome> = vec![];
         loop {

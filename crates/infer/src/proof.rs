@@ -5,6 +5,7 @@ use crate::templates::TEMPLATES;
 use crate::{InferError, Property, Search};
 use heardof_core::ir::{SpecKind, SpecText, sorts};
 use heardof_prove::condition::{self, Problem};
+use heardof_prove::lower::is_asked;
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeSet;
@@ -53,14 +54,10 @@ impl Search<'_> {
         let mut algorithm = self.bare.clone();
         algorithm.specs.extend(invariants.iter().cloned());
         sorts::infer(&mut algorithm).map_err(InferError::Sort)?;
-        let mut problem = heardof_prove::lower::lower(&algorithm);
+        let mut problem = heardof_prove::lower::lower_within(&algorithm, self.settings.budget).problem;
         problem.conditions.retain(|c| ["initial/", "inductive/", "property/"].iter().any(|kind| c.name.starts_with(kind)));
-        let settings = Settings {
-            solver: self.settings.solver.clone(),
-            seed: self.settings.seed,
-            timeout: self.settings.condition,
-            threads: self.settings.threads,
-        };
+        problem.conditions.retain(|c| self.is_demanded(&c.name));
+        let settings = self.prover_settings();
         let mut proofs = self.run(&self.without_inputs(&problem), &settings)?;
         proofs.retain(is_proved);
         let mut rest = problem.clone();
@@ -74,12 +71,24 @@ impl Search<'_> {
         Ok(self.outcome(items.clone(), invariants, proofs, &problem.uncovered))
     }
 
-    fn run(&self, problem: &Problem, settings: &Settings) -> Result<Vec<Proof>, SolverError> {
+    pub(crate) fn run(&self, problem: &Problem, settings: &Settings) -> Result<Vec<Proof>, SolverError> {
         let (total, done) = (problem.conditions.len(), AtomicUsize::new(0));
         prove(problem, settings, &|proof| {
             let k = done.fetch_add(1, Ordering::Relaxed) + 1;
             (self.progress)(format!("proving for every n: {k} of {total}, {}", proof.name));
         })
+    }
+
+    pub(crate) fn prover_settings(&self) -> Settings {
+        let crate::Settings { solver, seed, threads, condition, .. } = self.settings.clone();
+        Settings { solver, seed, timeout: condition, threads }
+    }
+
+    /// The search states a written invariant as a property. That is demanded only before the rounds that the invariant names.
+    pub(crate) fn is_demanded(&self, condition: &str) -> bool {
+        let ["property", round, name] = condition.split('/').collect::<Vec<_>>()[..] else { return true };
+        let Some(written) = self.written.spec(stem(name)) else { return true };
+        self.written.rounds.iter().enumerate().any(|(k, r)| r.name == round && is_asked(&written.kind, k, &r.name))
     }
 
     /// What items that do not speak of inputs must satisfy, without assuming what the others say. Fewer hypotheses prove less, but faster,
@@ -106,7 +115,8 @@ impl Search<'_> {
             return Ok(());
         }
         problem.conditions.retain(|c| proofs.iter().any(|p| p.name == c.name && !is_proved(p)));
-        let settings = Settings { seed: settings.seed.wrapping_add(1), timeout: settings.timeout * PATIENCE, ..settings.clone() };
+        let settings =
+            Settings { seed: settings.seed.wrapping_add(1), timeout: settings.timeout.saturating_mul(PATIENCE), ..settings.clone() };
         for proof in self.run(&problem, &settings)? {
             if let Some(first) = proofs.iter_mut().find(|p| p.name == proof.name) {
                 *first = proof;
@@ -161,6 +171,6 @@ fn stem(name: &str) -> &str {
     name.split(['.', '#']).next().unwrap_or_default()
 }
 
-fn is_proved(proof: &Proof) -> bool {
+pub(crate) fn is_proved(proof: &Proof) -> bool {
     matches!(proof.verdict, Verdict::Proved(_))
 }

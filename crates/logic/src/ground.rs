@@ -45,6 +45,14 @@ use relevant::{Generations, Relevant, Walk};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// The preferred name of the probe. If a symbol of the problem has this name, the probe's gets a suffix.
+const PROBE: &str = "any";
+
+/// The probe that an engine has declared: the arbitrary process at which the context of a counting lemma is instantiated.
+pub fn probe(terms: &Terms) -> Option<Fun> {
+    terms.symbols().find(|(_, symbol)| symbol.role == Role::Witness && symbol.name.starts_with(PROBE)).map(|(fun, _)| fun)
+}
+
 /// Limits and choices of a run.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -195,7 +203,7 @@ impl<'a> Engine<'a> {
         options: Options,
     ) -> Result<Engine<'a>, SolverError> {
         let unprimed = unprimed(terms);
-        let probe = terms.declare("any", &[], Sort::Process, Role::Witness);
+        let probe = terms.declare(PROBE, &[], Sort::Process, Role::Witness);
         let someone = terms.declare("someone", &[], Sort::Process, Role::Given);
         let someone = terms.constant(someone);
         let meter = solvers.0.effort().meter();

@@ -31,7 +31,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// At most about `bytes` for terms and for the text of solver commands.
+    /// At most about `bytes` for new terms.
     pub const fn memory(bytes: u64) -> Limits {
         Limits { bytes, steps: u64::MAX, time: Duration::MAX }
     }
@@ -54,7 +54,7 @@ pub enum Exceeded {
     /// The limit on steps.
     Steps(u64),
     /// The limit on time.
-    Time(Duration),
+    Time,
     /// A constant in a formula does not fit into 64 bits.
     Number,
 }
@@ -64,7 +64,7 @@ impl fmt::Display for Exceeded {
         match self {
             Exceeded::Memory(bytes) => write!(f, "the memory limit of {} MiB was reached", bytes >> 20),
             Exceeded::Steps(steps) => write!(f, "the limit of {steps} steps was reached"),
-            Exceeded::Time(_) => f.write_str("the time limit was reached"),
+            Exceeded::Time => f.write_str("the time limit was reached"),
             Exceeded::Number => f.write_str("a constant in a formula does not fit into 64 bits"),
         }
     }
@@ -121,8 +121,15 @@ fn check() {
     if usage.steps > usage.limits.steps {
         stop(Exceeded::Steps(usage.limits.steps));
     }
-    if usage.clock.elapsed() > usage.limits.time {
-        stop(Exceeded::Time(usage.limits.time));
+    check_time();
+}
+
+/// Looks at the clock now. For loops whose iterations are slow.
+pub fn check_time() {
+    if let Some(usage) = USAGE.get()
+        && usage.clock.elapsed() > usage.limits.time
+    {
+        stop(Exceeded::Time);
     }
 }
 
@@ -175,7 +182,7 @@ mod tests {
         let formula = shared(&mut terms);
         assert_eq!(terms.extent(formula).size, u32::MAX);
         assert_eq!(within(ROOMY.and_steps(10_000), || terms.show(formula)), Err(Exceeded::Steps(10_000)));
-        assert_eq!(within(ROOMY.and_time(Duration::ZERO), || terms.show(formula)), Err(Exceeded::Time(Duration::ZERO)));
+        assert_eq!(within(ROOMY.and_time(Duration::ZERO), || terms.show(formula)), Err(Exceeded::Time));
     }
 
     #[test]

@@ -50,6 +50,9 @@ const NANOSECONDS: u128 = 400;
 /// What z3 says, in the middle of an answer, when the answer takes more work than a check may.
 const EXHAUSTED: &str = "max. resource limit exceeded";
 
+/// z3 exits when it needs more megabytes than this.
+const Z3_MEMORY_LIMIT: &str = "-memory:2048";
+
 /// Which solver to run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Choice {
@@ -168,7 +171,7 @@ impl Solver {
         };
         let (brand, version) = version_of(&program, package, options.grace)?;
         let arguments: &[&str] = match brand {
-            Brand::Z3 => &["-in", "-smt2"],
+            Brand::Z3 => &["-in", "-smt2", Z3_MEMORY_LIMIT],
             Brand::Cvc5 => &["--lang", "smt2", "--incremental"],
         };
         let process = launch(&program, package, arguments)?;
@@ -362,6 +365,7 @@ impl Solver {
 
     /// Writes everything pending and one question; its answers are what stands before the echo.
     fn ask(&mut self, question: &str, limit: Duration) -> Result<Vec<Sexp>, SolverError> {
+        crate::limit::check_time();
         self.questions += 1;
         let word = format!("heardof-answered-{}", self.questions);
         self.send(question);

@@ -19,11 +19,11 @@
 //!
 //! Skolem functions, functors of comprehensions and names of clause parts are called `sk0, sk1, ..`, `C0, C1, ..`, `part0, part1, ..`
 //! in the order in which the procedure of [`crate::clause`] makes them: of the assumptions, then of the definitions. Witnesses of counting
-//! lemmas follow.
+//! lemmas follow. A symbol whose name is a word of this format, such as a field `set`, gets a prefix.
 
 use crate::clause::Clauses;
 use crate::condition::Condition;
-use crate::ground::{Fact, Lemma, Why};
+use crate::ground::{Fact, Lemma, Why, probe};
 use crate::term::{Fun, Role, Symbol, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -88,19 +88,44 @@ pub fn write(proof: &Proof<'_>) -> String {
 fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
     let derived = |k: usize| clauses.is_none_or(|c| k < c.symbols || c.later.iter().any(|(_, made)| made.contains(&k)));
     let (first, second): (Vec<_>, Vec<_>) = terms.symbols().enumerate().partition(|(k, _)| derived(*k));
+    let probe = probe(terms);
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut name = |(_, (fun, symbol)): (usize, (Fun, &Symbol))| {
         let stem = match symbol.role {
             Role::Skolem => "sk",
             Role::Comprehension => "C",
             Role::Part => "part",
-            _ => return (fun, symbol.name.clone()),
+            _ if Some(fun) == probe => return (fun, ANY.to_string()),
+            _ => return (fun, escaped(terms, &symbol.name)),
         };
         let k = counts.entry(stem).or_insert(0);
         *k += 1;
         (fun, format!("{stem}{}", *k - 1))
     };
     first.into_iter().chain(second).map(&mut name).collect()
+}
+
+/// The name of the probe in certificates.
+const ANY: &str = "any";
+/// The words of the format that are also valid names of symbols.
+const KEYWORDS: [&str; 18] = [
+    ANY, "true", "false", "not", "and", "or", "ite", "in", "card", "set", "forall", "exists", "Set", "Bool", "Process", "Int", "Value",
+    "Time",
+];
+/// The stems of the names that certificates give to variables and derived symbols.
+const NUMBERED: [&str; 4] = ["v", "sk", "C", "part"];
+
+/// The name, with a prefix if it has a meaning in the format.
+fn escaped(terms: &Terms, name: &str) -> String {
+    let is_numbered = NUMBERED.iter().any(|stem| name.strip_prefix(stem).is_some_and(|number| number.parse::<usize>().is_ok()));
+    if !is_numbered && !KEYWORDS.contains(&name) {
+        return name.to_string();
+    }
+    let mut free = format!("user_{name}");
+    while terms.find(&free).is_some() {
+        free.insert_str(0, "user_");
+    }
+    free
 }
 
 struct Writer<'a> {
@@ -112,10 +137,10 @@ impl Writer<'_> {
     /// What comes before the steps.
     fn head(&self, name: &str, assumptions: &[(String, Term)]) -> String {
         let mut out = format!("(certificate 1)\n(condition {name:?})\n");
-        for (_, symbol) in self.terms.symbols() {
+        for (fun, symbol) in self.terms.symbols() {
             if matches!(symbol.role, Role::State | Role::Primed | Role::Aggregate | Role::Given) && symbol.name != "n" {
                 let sorts: Vec<String> = symbol.arguments.iter().map(ToString::to_string).collect();
-                let _ = writeln!(out, "(declare {} ({}) {})", symbol.name, sorts.join(" "), symbol.result);
+                let _ = writeln!(out, "(declare {} ({}) {})", self.names[&fun], sorts.join(" "), symbol.result);
             }
         }
         for (label, formula) in assumptions {

@@ -25,7 +25,7 @@ pub fn minimise(proofs: &mut [Proof], settings: &Settings) -> Result<(), SolverE
         match ground::needed(solver, terms, clauses, facts, BUDGET) {
             Ok(fewer) => *facts = fewer,
             // The solver was killed. The proof stays as it is.
-            Err(SolverError::Late { .. }) => *solver = start()?,
+            Err(error) if error.is_limit() => *solver = start()?,
             Err(error) => return Err(error),
         }
         Ok(())

@@ -11,9 +11,10 @@ use crate::certificate;
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
-use crate::effort::Meter;
+use crate::effort::{Meter, SLACK};
 use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Fact, Figures, Options, Outcome};
+use crate::limit::{self, Limits};
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, PARAMETRIC, PASS, STEPS};
@@ -24,6 +25,7 @@ use crate::term::{Term, Terms};
 use crate::ways::Way;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use steps::Steps;
 
@@ -110,12 +112,47 @@ pub fn prove_each(
     done: &(dyn Fn(usize, &Proof) + Sync),
     ended: &mut dyn FnMut(usize, Vec<Proof>),
 ) -> Result<(), SolverError> {
+    search(problems, Evidence::Any, settings, done, ended)
+}
+
+/// Replaces the proofs that have no certificate by proofs that have one, where such a proof is found within the timeout.
+///
+/// # Errors
+/// When the solver cannot be started or dies.
+pub fn make_certifiable(problem: &Problem, proofs: &mut [Proof], settings: &Settings) -> Result<(), SolverError> {
+    let (conditions, lacking): (Vec<Condition>, Vec<&mut Proof>) =
+        problem.conditions.iter().zip(proofs).filter(|(_, proof)| proof.uses_solver_quantifiers()).map(|(c, p)| (c.clone(), p)).unzip();
+    if conditions.is_empty() {
+        return Ok(());
+    }
+    let mut found = vec![];
+    search(&[Problem { conditions, ..problem.clone() }], Evidence::Certificate, settings, &|_, _| (), &mut |_, proofs| found = proofs)?;
+    for (old, new) in lacking.into_iter().zip(found) {
+        if matches!(new.verdict, Verdict::Proved(_)) {
+            *old = Proof { time: old.time + new.time, ..new };
+        }
+    }
+    Ok(())
+}
+
+fn search(
+    problems: &[Problem],
+    evidence: Evidence,
+    settings: &Settings,
+    done: &(dyn Fn(usize, &Proof) + Sync),
+    ended: &mut dyn FnMut(usize, Vec<Proof>),
+) -> Result<(), SolverError> {
+    let stored: Vec<AtomicUsize> = problems.iter().map(|_| AtomicUsize::new(0)).collect();
     let of = |(which, problem)| longest_first(problem).into_iter().map(move |k| (which, k));
     let order: Vec<(usize, usize)> = problems.iter().enumerate().flat_map(of).collect();
     let steps: Vec<Steps<'_>> = problems.iter().map(Steps::new).collect();
     let work = |solvers: &mut _, (which, k): (usize, usize)| {
         let problem = &problems[which];
-        let proof = one(Context { problem, steps: &steps[which] }, &problem.conditions[k], settings, solvers)?;
+        let mut proof = one(Context { problem, steps: &steps[which], evidence }, &problem.conditions[k], settings, solvers)?;
+        let bytes = proof.bytes();
+        if bytes > 0 && stored[which].fetch_add(bytes, Ordering::Relaxed) > MAX_STORED_BYTES {
+            proof.verdict = Verdict::Unknown(format!("the memory limit of {} MiB for all proofs was reached", MAX_STORED_BYTES >> 20));
+        }
         done(which, &proof);
         Ok((which, k, proof))
     };
@@ -164,11 +201,32 @@ const PATIENCE: u32 = 4;
 /// The least that an attempt counts for, whatever it finds out.
 const ATTEMPT: Duration = Duration::from_millis(1);
 
+/// The memory for the terms of one attempt.
+const ATTEMPT_MEMORY: Limits = Limits::memory(512 << 20);
+/// The memory for the terms of all proofs of one problem.
+const MAX_STORED_BYTES: usize = 2 << 30;
+/// How long an attempt may continue after the outer limit of its condition, before it is interrupted.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// The limits of work on formulas that has `timeout` on an idle machine, of which `elapsed` has passed on the clock.
+pub fn limits(timeout: Duration, elapsed: Duration) -> Limits {
+    ATTEMPT_MEMORY.and_time(timeout.saturating_mul(SLACK).saturating_sub(elapsed).saturating_add(GRACE))
+}
+
+/// Which proofs are acceptable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    Any,
+    /// Only those that have a certificate.
+    Certificate,
+}
+
 /// What conditions have in common.
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub problem: &'a Problem,
     pub steps: &'a Steps<'a>,
+    pub evidence: Evidence,
 }
 
 /// Everything that the attempts at one condition share.
@@ -185,6 +243,7 @@ struct Task<'a> {
     settings: &'a Settings,
     /// The work since the start.
     meter: Meter,
+    started: Stopwatch,
 }
 
 /// Proves a condition, or says why not.
@@ -194,6 +253,20 @@ pub(crate) fn one(
     settings: &Settings,
     solvers: &mut [Solver; 2],
 ) -> Result<Proof, SolverError> {
+    let started = Stopwatch::start();
+    // Each attempt has its own limits. These are for the work between the attempts, which does not involve the solvers.
+    let outcome = limit::within(limits(settings.timeout, Duration::ZERO), || attempts(context, condition, settings, solvers));
+    let (verdict, way) = outcome.unwrap_or_else(|exceeded| Ok((Verdict::Unknown(exceeded.to_string()), None)))?;
+    Ok(Proof { name: condition.name.clone(), kind: condition.kind, verdict: covered(condition, verdict), way, time: started.elapsed() })
+}
+
+/// Tries the portfolio until an attempt succeeds or the time is up.
+fn attempts(
+    context: Context<'_>,
+    condition: &Condition,
+    settings: &Settings,
+    solvers: &mut [Solver; 2],
+) -> Result<(Verdict, Option<Way>), SolverError> {
     let (problem, started) = (context.problem, Stopwatch::start());
     let mut terms = problem.terms.clone();
     let refuted = Hypothesis { label: NEGATED_GOAL.into(), formula: terms.not(condition.goal) };
@@ -208,15 +281,11 @@ pub(crate) fn one(
     let parametric = assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_)));
     let parametric: &[(Attempt, u32)] = if parametric { &PARAMETRIC } else { &[] };
     first.extend_from_slice(parametric);
-    let task = Task { terms, assumptions, pieces, condition, context, settings, meter: solvers[0].effort().meter() };
-    let proof = |verdict, way| {
-        let (name, verdict) = (condition.name.clone(), covered(condition, verdict));
-        Proof { name, kind: condition.kind, verdict, way, time: started.elapsed() }
-    };
+    let task = Task { terms, assumptions, pieces, condition, context, settings, meter: solvers[0].effort().meter(), started };
     if let Some(way) = problem.ways.get(&condition.name)
         && let Some(Ok(verdict)) = task.try_out(*way, way.time() * PATIENCE, solvers)?
     {
-        return Ok(proof(verdict, Some(*way)));
+        return Ok((verdict, Some(*way)));
     }
     let mut reasons: Vec<String> = Vec::new();
     let mut tried = vec![];
@@ -237,10 +306,10 @@ pub(crate) fn one(
             }
             let way = Way { attempt, shares, pass };
             match task.try_out(way, way.time(), solvers)? {
-                Some(Ok(verdict)) => return Ok(proof(verdict, Some(way).filter(|_| !reasons.is_empty()))),
+                Some(Ok(verdict)) => return Ok((verdict, Some(way).filter(|_| !reasons.is_empty()))),
                 Some(Err(reason)) if reasons.contains(&reason) => {}
                 Some(Err(reason)) => reasons.push(reason),
-                None => return Ok(proof(Verdict::Unknown(reasons.join("; ")), None)),
+                None => return Ok((Verdict::Unknown(reasons.join("; ")), None)),
             }
         }
     }
@@ -277,16 +346,17 @@ impl Task<'_> {
             return Ok(None);
         }
         self.meter.add(ATTEMPT);
-        Ok(Some(match self.attempt(way.attempt, way.pass, budget.min(left), solvers) {
-            // Some questions a solver does not stop thinking about when its time is up. It has been killed; others may do.
-            Err(late @ SolverError::Late { .. }) => {
-                let effort = solvers[0].effort().clone();
-                *solvers = start(self.settings)?;
-                solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
-                Err(late.to_string())
-            }
-            outcome => outcome?,
-        }))
+        let attempt = || self.attempt(way.attempt, way.pass, budget.min(left), solvers);
+        let reason = match limit::within(limits(self.settings.timeout, self.started.elapsed()), attempt) {
+            Ok(Err(error)) if error.is_limit() => error.to_string(),
+            Ok(outcome) => return outcome.map(Some),
+            Err(exceeded) => exceeded.to_string(),
+        };
+        // A solver has ended, or the attempt left it in an unknown state. Other attempts may succeed with new ones.
+        let effort = solvers[0].effort().clone();
+        *solvers = start(self.settings)?;
+        solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
+        Ok(Some(Err(reason)))
     }
     /// One attempt; the error says why it led nowhere.
     fn attempt(
@@ -309,6 +379,7 @@ impl Task<'_> {
                 Some(n) => self.find(Sizes { from: n, to: n }, seed, budget, &mut solvers[0])?,
                 None => Err("no counterexample found".into()),
             },
+            Attempt::Quantified if self.context.evidence == Evidence::Certificate => Err("quantifier reasoning has no certificate".into()),
             Attempt::Quantified => {
                 solvers[0].reset(&solver_options(seed, budget));
                 by_quantifiers(&self.terms, &self.formulas(), &mut solvers[0])?.map(Verdict::Proved)
@@ -418,6 +489,22 @@ fn by_instances(
 }
 
 impl Proof {
+    /// Whether some part of it is by the solver's own quantifiers.
+    fn uses_solver_quantifiers(&self) -> bool {
+        match &self.verdict {
+            Verdict::Proved(Method::Quantified) => true,
+            Verdict::Proved(Method::Rounds(steps)) => steps.iter().any(Proof::uses_solver_quantifiers),
+            Verdict::Proved(Method::Ground { .. }) | Verdict::Refuted(_) | Verdict::Unknown(_) => false,
+        }
+    }
+    /// An estimate of the memory of its terms.
+    fn bytes(&self) -> usize {
+        match &self.verdict {
+            Verdict::Proved(Method::Ground { terms, .. }) => terms.bytes(),
+            Verdict::Proved(Method::Rounds(steps)) => steps.iter().map(Proof::bytes).sum(),
+            Verdict::Proved(Method::Quantified) | Verdict::Refuted(_) | Verdict::Unknown(_) => 0,
+        }
+    }
     /// The certificates of a proof by ground formulas, under the name of what they prove: the condition, or each of its steps. The
     /// solver's own quantifiers leave none.
     pub fn certificates(&self, condition: &Condition) -> Vec<(String, String)> {

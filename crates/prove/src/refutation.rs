@@ -14,17 +14,20 @@
 mod read;
 mod replay;
 
-pub use replay::{Replay, replay};
+pub use replay::{Replay, replay, replay_within};
 
 use crate::condition::{Condition, Problem};
 use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
+use crate::limit;
 use crate::origin::Origin;
 use crate::pieces::goals;
+use crate::prove::limits;
 use crate::term::{Role, Sort, Term, Wording};
 use heardof_core::ir::Algorithm;
 use read::Reader;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// What a refutation shows.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -45,11 +48,17 @@ pub struct Explanation {
 
 /// Explains a counterexample to a condition.
 pub fn explain(problem: &Problem, algorithm: &Algorithm, condition: &Condition, model: &Model) -> Explanation {
+    explain_within(problem, algorithm, condition, model, Duration::MAX)
+}
+
+/// As [`explain`]. The search for the broken part of the goal ends after `timeout`, as time on an idle machine.
+pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Condition, model: &Model, timeout: Duration) -> Explanation {
     let reader = Reader { terms: &problem.terms, model };
-    let broken = match broken::broken(&problem.terms, model, condition.goal) {
-        Ok(Some(broken)) => Ok(broken),
-        Ok(None) => Err("the goal holds".into()),
-        Err(why) => Err(why.to_string()),
+    let broken = match limit::within(limits(timeout, Duration::ZERO), || broken::broken(&problem.terms, model, condition.goal)) {
+        Ok(Ok(Some(broken))) => Ok(broken),
+        Ok(Ok(None)) => Err("the goal holds".into()),
+        Ok(Err(why)) => Err(why.to_string()),
+        Err(exceeded) => Err(exceeded.to_string()),
     };
     let assumed = |h: &&crate::condition::Hypothesis| matches!(h.origin(), Origin::Invariant(_));
     let invariants: Vec<Term> = condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();

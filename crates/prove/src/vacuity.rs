@@ -8,6 +8,7 @@
 
 use crate::condition::{Condition, Hypothesis, Problem};
 use crate::finite::{self, Outcome, Sizes};
+use crate::limit;
 use crate::prove::{self, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
 use crate::term::Term;
@@ -78,14 +79,19 @@ fn options(settings: &Settings) -> solver::Options {
 fn ask(problem: &Problem, set: &BTreeSet<Term>, settings: &Settings, solver: &mut Solver) -> Result<Consistency, SolverError> {
     let formulas: Vec<Term> = set.iter().copied().collect();
     solver.reset(&options(settings));
-    let failures = match finite::search(solver, &problem.terms, &formulas, &Sizes { from: 1, to: MOST_PROCESSES }) {
+    let search = || finite::search(solver, &problem.terms, &formulas, &Sizes { from: 1, to: MOST_PROCESSES });
+    let searched = match limit::within(prove::limits(LIMIT.min(settings.timeout), Duration::ZERO), search) {
+        Ok(Err(error)) if error.is_limit() => Err(error.to_string()),
+        Ok(outcome) => Ok(outcome?),
+        Err(exceeded) => Err(exceeded.to_string()),
+    };
+    let failures = match searched {
         Ok(Outcome::Found(model)) => return Ok(Consistency::Satisfied(model.n)),
         Ok(Outcome::NotFound(failures)) => failures,
-        Err(late @ SolverError::Late { .. }) => {
+        Err(reason) => {
             *solver = Solver::start(&settings.solver, &options(settings))?;
-            vec![late.to_string()]
+            vec![reason]
         }
-        Err(error) => return Err(error),
     };
     let mut terms = problem.terms.clone();
     let goal = terms.bool(false);

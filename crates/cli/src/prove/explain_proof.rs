@@ -1,6 +1,6 @@
 //! `prove --explain`: proofs in words.
 
-use super::Judged;
+use super::judgement::Judged;
 use heardof_prove::explain::Explanation;
 use heardof_prove::prove::{Method, Verdict};
 

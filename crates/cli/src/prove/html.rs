@@ -1,7 +1,8 @@
 //! `prove --html`: one self-contained page of all conditions with their formulas, verdicts and proofs in words.
 
-use super::Judged;
 use super::explain_proof::{BY_QUANTIFIERS, CONTRADICTION, FOLLOW, SUPPOSE};
+use super::judgement::{Judged, Judgement};
+use super::output::{NO_CLAIM, status_text};
 use crate::page::{document, escaped};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::explain::Explanation;
@@ -35,6 +36,19 @@ impl ProofPage {
         }
     }
 
+    /// Adds the verdicts on the requirements of the last algorithm.
+    pub fn requirements(&mut self, judgement: &Judgement<'_>) {
+        self.add(format_args!("<h3>Requirements</h3>\n<ul>\n"));
+        for (requirement, status) in &judgement.requirements {
+            let (name, verdict) = (escaped(&requirement.name), escaped(&status_text(status)));
+            self.add(format_args!("<li>{} <code>{name}</code>: {verdict}</li>\n", requirement.mark()));
+        }
+        self.add(format_args!("</ul>\n"));
+        if !judgement.has_claim {
+            self.add(format_args!("<p class=unknown>nothing to prove: {}</p>\n", escaped(NO_CLAIM)));
+        }
+    }
+
     fn condition(&mut self, problem: &Problem, condition: &Condition, judged: &Judged<'_>, explanations: &[Explanation]) {
         let verdict = judged.word.to_lowercase();
         // What was not proved is what the reader looks for.
@@ -52,7 +66,7 @@ impl ProofPage {
         }
         let goal = escaped(&problem.terms.show(condition.goal));
         self.add(format_args!("</ul>\n<p><b>goal:</b> <span class=f>{goal}</span></p>\n</details>\n"));
-        match (&judged.proof.verdict, judged.refuted) {
+        match (&judged.proof.verdict, &judged.refuted) {
             (_, Some(refuted)) => self.add(format_args!("<pre>{}</pre>\n", escaped(&refuted.text()))),
             _ if judged.is_vacuous() => {}
             (Verdict::Proved(Method::Quantified), _) => self.add(format_args!("<p>{BY_QUANTIFIERS}</p>\n")),

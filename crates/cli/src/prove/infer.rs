@@ -1,21 +1,20 @@
-//! `prove --infer`: infers invariants from the algorithm, and proves the safety properties from them.
+//! `prove --infer`: infers invariants from the algorithm, and proves the specification with them.
 
-use super::{entries, means, solver, word};
+use super::judgement::{Attempted, Judgement, judge};
+use super::{entries, output, settings};
 use crate::args;
-use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_infer::candidate::source;
-use heardof_infer::{Report, Settings};
-use heardof_prove::solver::Choice;
+use heardof_infer::{Inference, Report, Settings};
+use heardof_prove::condition::Problem;
+use heardof_prove::prove;
 use serde_json::{Value, json};
 use std::time::Duration;
 
 /// The most that one condition may take: most of the conditions that are proved at all are proved in a fraction of this.
 const CONDITION: Duration = Duration::from_secs(5);
-/// The time after which no other choice of invariants is tried, if `--timeout` is not longer; with the proofs of the last one it is about a minute.
-const BUDGET: Duration = Duration::from_secs(45);
 
 pub fn infer(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let start = now();
@@ -23,9 +22,9 @@ pub fn infer(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     if args.solver == args::SolverChoice::Both {
         return Err(Failure::usage("--infer takes one solver; paste the inferred invariants, then prove them with --solver both"));
     }
-    let solver = solver(args)?;
+    let prover = settings(args)?;
     for entry in entries(registry, args)? {
-        let (one, figures) = infer_one(entry, args, &solver)?;
+        let (one, figures) = infer_one(entry, args, &prover)?;
         verdict = verdict.and(one);
         results.push(figures);
     }
@@ -35,30 +34,28 @@ pub fn infer(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     Ok(verdict)
 }
 
-fn infer_one(entry: &Entry, args: &args::Prove, solver: &Choice) -> Result<(Verdict, Value), Failure> {
+fn infer_one(entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Result<(Verdict, Value), Failure> {
     let start = now();
-    let settings = Settings {
-        solver: solver.clone(),
-        seed: args.solver_seed,
-        threads: threads(args.threads),
-        condition: args.timeout.min(CONDITION),
-        budget: args.timeout.max(BUDGET),
-    };
+    let prove::Settings { solver, seed, timeout, threads } = prover.clone();
+    let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget: timeout };
     let bar = spinner(args.json);
-    let report = heardof_infer::infer(entry.machine.algorithm(), &settings, &|news| bar.set_message(format!("{}: {news}", entry.name)));
+    let progress = |news| bar.set_message(format!("{}: {news}", entry.name));
+    let inference = heardof_infer::infer_and_prove(entry.machine.algorithm(), &settings, timeout, &progress);
     bar.finish_and_clear();
-    let report = report.map_err(|e| Failure::usage(e.to_string()))?;
+    let Inference { report, lowering, .. } = inference.map_err(|e| Failure::usage(e.to_string()))?;
+    let problem = &lowering.problem;
+    let judgement = judge(Attempted { entry, problem, requirements: &lowering.requirements, proofs: &report.proofs }, args, prover)?;
     let seconds = start.elapsed().as_secs_f64();
-    let verdict = Verdict::of(report.holds());
     if !args.json {
-        print(entry, &report, seconds);
+        print_search(entry, &report);
+        print_verdicts(problem, &report, &judgement, seconds);
     }
-    Ok((verdict, result(entry, &report, verdict, seconds)))
+    Ok((judgement.verdict, result(entry, problem, &report, &judgement, seconds)))
 }
 
-fn print(entry: &Entry, report: &Report, seconds: f64) {
-    let deleted = if report.deleted.is_empty() { "none".into() } else { report.deleted.join(", ") };
-    println!("{}\ninvariants deleted first: {deleted}\n", entry.heading());
+fn print_search(entry: &Entry, report: &Report) {
+    let written = if report.deleted.is_empty() { "none".into() } else { report.deleted.join(", ") };
+    println!("{}\nwritten invariants, which the search does not assume: {written}\n", entry.heading());
     let mut rows = vec![["template", "candidates", "says"].map(String::from).to_vec()];
     rows.extend(report.drawn.iter().map(|d| vec![d.template.to_string(), d.candidates.to_string(), d.says.to_string()]));
     print!("{}", table(&rows));
@@ -66,48 +63,47 @@ fn print(entry: &Entry, report: &Report, seconds: f64) {
     println!("\n{} candidates, each formula before each round", left.drawn);
     println!("{} of them hold in all {} states reachable with n = 1..{}", left.reachable, left.states, left.explored);
     println!("{} of these are preserved by every round with n = 1..{}", left.inductive, left.searched);
-    let needed = if report.holds() { "needed for the safety properties, and " } else { "" };
-    println!("{} are {needed}proved to be inductive, for every n:\n", report.needed);
+    println!("{} are chosen as invariants:\n", report.needed);
     for invariant in &report.invariants {
         source(invariant).lines().for_each(|line| println!("    {line}"));
     }
     println!();
-    let mut rows = vec![["property", "verdict"].map(String::from).to_vec()];
-    rows.extend(report.properties.iter().map(|p| vec![p.name.clone(), said(&p.missing)]));
-    print!("{}", table(&rows));
-    if report.holds() {
-        println!("\nall safety properties proved, for every n, from {} invariants ({seconds:.2} s)", report.invariants.len());
-    } else {
+}
+
+fn print_verdicts(problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) {
+    output::print_conditions(problem, judgement.conditions.iter().filter(|judged| judged.verdict != Verdict::Holds));
+    output::print_requirements(judgement);
+    println!();
+    if report.properties.iter().any(|property| !property.missing.is_empty()) {
         let why = if report.hurried { "the time limit was reached" } else { "no other choice of candidates is left" };
-        println!("\nnot all safety properties are proved: {why} ({seconds:.2} s)");
+        println!("not all safety properties are proved: {why}");
     }
-    if !report.invariants.is_empty() {
-        println!("to prove liveness as well, paste the invariants into the `#[spec]` block\n");
-    }
+    println!("{}, with {} inferred invariants ({seconds:.2} s)\n", output::summary(problem, judgement), report.invariants.len());
 }
 
-fn said(missing: &[String]) -> String {
-    if missing.is_empty() { "proved, for every n".into() } else { format!("NOT PROVED: {}", missing.join(", ")) }
-}
-
-fn result(entry: &Entry, report: &Report, verdict: Verdict, seconds: f64) -> Value {
+fn result(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) -> Value {
     let left = &report.left;
     let templates: Vec<Value> =
         report.drawn.iter().map(|d| json!({ "template": d.template, "candidates": d.candidates, "says": d.says })).collect();
     let invariants: Vec<Value> = report.invariants.iter().map(|i| json!({ "name": i.name, "source": source(i) })).collect();
+    let is_proved = |name: &str| judgement.requirements.iter().all(|(r, status)| r.name != name || status.is_established());
     let properties: Vec<Value> = report
         .properties
         .iter()
-        .map(|p| json!({ "property": p.name, "verdict": if p.missing.is_empty() { "proved" } else { "unproved" }, "missing": p.missing }))
+        .map(|p| json!({ "property": p.name, "verdict": if is_proved(&p.name) { "proved" } else { "unproved" }, "missing": p.missing }))
         .collect();
-    let conditions: Vec<Value> = report
-        .proofs
-        .iter()
-        .map(|p| json!({ "condition": p.name, "verdict": word(p).to_lowercase(), "seconds": p.time.as_secs_f64(), "by": means(p) }))
-        .collect();
-    json!({
-        "algorithm": entry.name, "verdict": verdict.word(), "seconds": seconds, "deleted": report.deleted, "templates": templates,
-        "candidates": left.drawn, "reachable": left.reachable, "states": left.states, "inductive": left.inductive, "needed": report.needed,
-        "invariants": invariants, "properties": properties, "conditions": conditions,
-    })
+    let search = [
+        ("deleted", json!(report.deleted)),
+        ("templates", json!(templates)),
+        ("candidates", json!(left.drawn)),
+        ("reachable", json!(left.reachable)),
+        ("states", json!(left.states)),
+        ("inductive", json!(left.inductive)),
+        ("needed", json!(report.needed)),
+        ("invariants", json!(invariants)),
+        ("properties", json!(properties)),
+    ];
+    let mut result = output::result(&entry.name, problem, judgement, seconds);
+    search.into_iter().for_each(|(field, value)| result[field] = value);
+    result
 }

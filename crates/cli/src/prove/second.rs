@@ -5,7 +5,7 @@
 //! and that the ground formulas have no model. Where z3 used its own quantifiers there are no steps to check, and cvc5 has to prove the
 //! condition by itself. Reasons: docs/reasons/prover.md.
 
-use super::{means, word};
+use super::words::{means, word};
 use crate::Failure;
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;

@@ -87,7 +87,7 @@ fn spare_context(
     lemma: &mut Lemma,
     late: &dyn Fn() -> bool,
 ) -> Result<(), SolverError> {
-    let any = match terms.find("any") {
+    let any = match super::probe(terms) {
         Some(any) if lemma.witness.is_none() => terms.constant(any),
         _ => return Ok(()),
     };

@@ -65,6 +65,19 @@ pub enum SolverError {
     },
 }
 
+impl SolverError {
+    /// Whether the solver ran out of time or memory. That is no failure of the installation: a new process may answer other queries.
+    pub fn is_limit(&self) -> bool {
+        match self {
+            SolverError::Late { .. } => true,
+            SolverError::Died { how: said } | SolverError::Refused { said } => {
+                ["out of memory", "bad_alloc"].iter().any(|symptom| said.contains(symptom))
+            }
+            _ => false,
+        }
+    }
+}
+
 impl fmt::Display for SolverError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -6,12 +6,15 @@
 use super::read::Reader;
 use crate::condition::{Condition, Problem};
 use crate::finite::{Element, Model};
+use crate::limit;
 use crate::lower::requests;
+use crate::prove::limits;
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::cell::Cell;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// What became of a replay.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -29,6 +32,11 @@ const MOST_TIES: usize = 10_000;
 
 /// Replays the round of a counterexample, if the condition is about exactly one.
 pub fn replay(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model) -> Replay {
+    replay_within(problem, machine, condition, model, Duration::MAX)
+}
+
+/// As [`replay`], but gives up after `timeout`, as time on an idle machine.
+pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model, timeout: Duration) -> Replay {
     // A round that changes nothing, or nothing else, has one of the two.
     let rounds: BTreeSet<String> = condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
     let [round] = rounds.iter().collect::<Vec<_>>()[..] else {
@@ -40,7 +48,8 @@ pub fn replay(problem: &Problem, machine: &dyn Machine, condition: &Condition, m
         return Replay::Not("requests are not replayed".into());
     }
     let reader = Reader { terms: &problem.terms, model };
-    Step { reader, machine, k }.replay().unwrap_or_else(Replay::Not)
+    let replayed = limit::within(limits(timeout, Duration::ZERO), || Step { reader, machine, k }.replay());
+    replayed.unwrap_or_else(|exceeded| Err(exceeded.to_string())).unwrap_or_else(Replay::Not)
 }
 
 struct Step<'a> {
@@ -90,13 +99,17 @@ impl Step<'_> {
             }
             let (mut script, mut tried, mut last) = (Some(vec![]), 0, None);
             while let Some(taken) = script {
+                limit::check_time();
                 let tape = Tape::new(taken);
                 let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
                 let after = self.machine.update(self.k, state, &mailbox.with_ties(tape.clone()), &moment(p)).map_err(stuck)?;
                 last = self.differs(p, &after);
                 tried += 1;
-                if last.is_none() || tried == MOST_TIES {
+                if last.is_none() {
                     break;
+                }
+                if tried == MOST_TIES {
+                    return Err(format!("{p} has more than {MOST_TIES} ways to resolve ties"));
                 }
                 script = tape.next_script();
             }

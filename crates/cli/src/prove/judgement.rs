@@ -1,0 +1,133 @@
+//! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` and `prove --infer` comes from [`judge`].
+
+use super::second::{self, Opinion};
+use super::words::{means, word};
+use crate::refuted::{self, Refuted};
+use crate::registry::Entry;
+use crate::show::spinner;
+use crate::{Failure, Verdict, args};
+use heardof_prove::condition::Problem;
+use heardof_prove::prove::{self, Proof, Settings};
+use heardof_prove::requirement::{Outcome, Requirement, Requirements, Status};
+use heardof_prove::vacuity::{self, Consistency};
+use std::collections::BTreeMap;
+
+/// What the prover found for one algorithm.
+#[derive(Clone, Copy)]
+pub struct Attempted<'a> {
+    pub entry: &'a Entry,
+    /// Its conditions, or those that `--only` selects.
+    pub problem: &'a Problem,
+    pub requirements: &'a Requirements,
+    /// In the order of the conditions.
+    pub proofs: &'a [Proof],
+}
+
+/// The verdicts on one algorithm.
+pub struct Judgement<'a> {
+    /// In the order of the conditions.
+    pub conditions: Vec<Judged<'a>>,
+    /// Every marked function, in the order of the specification.
+    pub requirements: Vec<(&'a Requirement, Status)>,
+    /// Whether the specification states anything about the algorithm's runs.
+    pub has_claim: bool,
+    pub verdict: Verdict,
+}
+
+/// Judges each condition, then each requirement, then the algorithm.
+pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settings) -> Result<Judgement<'a>, Failure> {
+    let Attempted { entry, problem, requirements, proofs } = attempted;
+    let consistency = vacuity::consistency(problem, settings).map_err(|e| Failure::usage(e.to_string()))?;
+    let mut conditions: Vec<Judged<'_>> = proofs.iter().zip(consistency).map(|(proof, c)| Judged::new(proof, c, args.vacuity)).collect();
+    if args.solver == args::SolverChoice::Both {
+        conditions.iter_mut().zip(opinions(attempted, args, settings)?).for_each(|(judged, opinion)| judged.add_opinion(opinion));
+    }
+    for refuted in refuted::refuted(entry, problem, proofs, settings.timeout) {
+        if let Some(judged) = conditions.iter_mut().find(|judged| judged.proof.name == refuted.name()) {
+            judged.refuted = Some(refuted);
+        }
+    }
+    let outcomes: BTreeMap<&str, Outcome> = conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
+    let has_claim = requirements.has_claim();
+    let requirements = requirements.judge(&|name| outcomes.get(name).copied());
+    // With `--only` the verdict is about the selected conditions.
+    let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_established());
+    let complete = has_claim && established && problem.uncovered.is_empty();
+    let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
+    Ok(Judgement { conditions, requirements, has_claim, verdict })
+}
+
+fn opinions(
+    Attempted { entry, problem, proofs, .. }: Attempted<'_>,
+    args: &args::Prove,
+    settings: &Settings,
+) -> Result<Vec<Opinion>, Failure> {
+    let bar = spinner(args.json);
+    let total = proofs.len();
+    let found = second::opinions(problem, proofs, settings, &|k| {
+        bar.set_message(format!("{}: {} checks {k} of {total} proofs", entry.name, second::NAME));
+    });
+    bar.finish_and_clear();
+    found
+}
+
+/// The verdict on one condition.
+pub struct Judged<'a> {
+    pub proof: &'a Proof,
+    pub verdict: Verdict,
+    pub word: &'static str,
+    /// By what means, or what is in the way.
+    pub means: String,
+    /// The counterexample.
+    pub refuted: Option<Refuted>,
+    /// What a second solver says of the proof, when one was asked.
+    pub second: Option<Opinion>,
+}
+
+impl<'a> Judged<'a> {
+    /// With `needs_model`, hypotheses that were not shown to be satisfiable leave the condition undecided.
+    fn new(proof: &'a Proof, consistency: Consistency, needs_model: bool) -> Judged<'a> {
+        let own = match proof.verdict {
+            prove::Verdict::Proved(_) => Verdict::Holds,
+            prove::Verdict::Refuted(_) => Verdict::Violated,
+            prove::Verdict::Unknown(_) => Verdict::Undecided,
+        };
+        let (verdict, word, means) = match consistency {
+            // A counterexample satisfies the hypotheses.
+            _ if own == Verdict::Violated => (own, word(proof), means(proof)),
+            Consistency::Contradictory => (Verdict::Violated, VACUOUS, "its hypotheses contradict each other, for every n".into()),
+            Consistency::Unknown(why) if needs_model => {
+                (Verdict::Undecided, word(proof), format!("{}; hypotheses not shown satisfiable: {why}", means(proof)))
+            }
+            Consistency::Unknown(_) | Consistency::Satisfied(_) => (own, word(proof), means(proof)),
+        };
+        Judged { proof, verdict, word, means, refuted: None, second: None }
+    }
+    /// A proof that the second solver does not confirm is undecided.
+    fn add_opinion(&mut self, opinion: Opinion) {
+        if let Opinion::Doubted(why) = &opinion {
+            self.verdict = self.verdict.and(Verdict::Undecided);
+            self.word = if self.is_vacuous() { VACUOUS } else { UNCONFIRMED };
+            self.means = format!("{}; {} does not confirm it: {why}", self.means, second::NAME);
+        }
+        self.second = Some(opinion);
+    }
+    fn outcome(&self) -> Outcome {
+        match self.verdict {
+            Verdict::Holds => Outcome::Proved,
+            Verdict::Violated if self.is_vacuous() => Outcome::Vacuous,
+            Verdict::Violated => Outcome::Refuted,
+            Verdict::Undecided => Outcome::Unknown,
+        }
+    }
+    /// Whether it was proved, and from hypotheses that are not known to contradict each other.
+    pub fn is_proved(&self) -> bool {
+        matches!(self.proof.verdict, prove::Verdict::Proved(_)) && !self.is_vacuous() && self.word != UNCONFIRMED
+    }
+    pub fn is_vacuous(&self) -> bool {
+        self.word == VACUOUS
+    }
+}
+
+const VACUOUS: &str = "VACUOUS";
+const UNCONFIRMED: &str = "UNCONFIRMED";

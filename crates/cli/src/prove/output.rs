@@ -1,0 +1,109 @@
+//! The verdicts on one algorithm as text and as JSON.
+
+use super::judgement::{Judged, Judgement};
+use super::second::{self, Opinion};
+use crate::Verdict;
+use crate::show::table;
+use heardof_core::ir::SpecKind;
+use heardof_prove::condition::Problem;
+use heardof_prove::requirement::{Requirement, Status};
+use serde_json::{Value, json};
+
+/// Why valid conditions are no proof of an algorithm whose specification claims nothing.
+pub const NO_CLAIM: &str = "the specification has no property, invariant or termination; name a problem, as in `#[spec(Consensus)]`, \
+                            or add a `#[property]`";
+
+/// Prints a table of the conditions, then what is assumed or not covered, then the counterexamples.
+pub fn print_conditions<'a>(problem: &Problem, conditions: impl Iterator<Item = &'a Judged<'a>> + Clone) {
+    let mut rows = vec![["condition", "verdict", "seconds", "by"].map(String::from).to_vec()];
+    for j in conditions.clone() {
+        rows.push(vec![j.proof.name.clone(), j.word.into(), format!("{:.2}", j.proof.time.as_secs_f64()), j.means.clone()]);
+    }
+    if rows.len() > 1 {
+        print!("{}", table(&rows));
+    }
+    problem.assumed.iter().for_each(|p| println!("assumed of the network: {p} (no `ready` blocks)"));
+    problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));
+    conditions.filter_map(|j| j.refuted.as_ref()).for_each(|refuted| print!("\n{}", refuted.text()));
+}
+
+/// Prints a table of the requirements, after an empty line.
+pub fn print_requirements(judgement: &Judgement<'_>) {
+    if judgement.requirements.is_empty() {
+        return;
+    }
+    let mut rows = vec![["requirement", "mark", "verdict"].map(String::from).to_vec()];
+    for (requirement, status) in &judgement.requirements {
+        rows.push(vec![requirement.name.clone(), requirement.mark().into(), status_text(status)]);
+    }
+    print!("\n{}", table(&rows));
+    let is_goal = |(requirement, _): &(&Requirement, _)| matches!(requirement.kind, SpecKind::Property | SpecKind::Termination);
+    if judgement.has_claim && !judgement.requirements.iter().any(is_goal) {
+        println!("note: the specification has no property and no termination; the verdict is only about the requirements above");
+    }
+}
+
+/// `proved`, or `REFUTED: inductive/Exchange/locked`.
+pub fn status_text(status: &Status) -> String {
+    status.reason().map_or(status.word().into(), |reason| format!("{}: {reason}", status.word().to_uppercase()))
+}
+
+/// The last line, without the time.
+pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
+    let judged = &judgement.conditions;
+    let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
+    let count = |wanted: Verdict| judged.iter().filter(|j| j.verdict == wanted).count();
+    let said = if judgement.verdict == Verdict::Holds {
+        "all proved, for every n".into()
+    } else {
+        let (proved, refuted, unknown) = (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
+        let vacuous = if vacuous > 0 { format!("{vacuous} vacuous, ") } else { String::new() };
+        format!("{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not covered", problem.uncovered.len())
+    };
+    let confirmed = judged.iter().filter(|j| j.second == Some(Opinion::Confirmed)).count();
+    let second = match judged.iter().any(|j| j.second.is_some()) {
+        true if confirmed == judged.len() => format!(", all confirmed by {}", second::NAME),
+        true => format!(", {confirmed} confirmed by {}", second::NAME),
+        false => String::new(),
+    };
+    let no_claim = if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
+    format!("{no_claim}{} conditions: {said}{second}", judged.len())
+}
+
+/// The object of one algorithm in `--json`.
+pub fn result(name: &str, problem: &Problem, judgement: &Judgement<'_>, seconds: f64) -> Value {
+    json!({
+        "algorithm": name, "verdict": judgement.verdict.word(), "seconds": seconds,
+        "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
+        "assumed": problem.assumed, "uncovered": problem.uncovered,
+        "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
+    })
+}
+
+/// The field `requirements` of `--json`.
+pub fn requirements(judged: &[(&Requirement, Status)]) -> Value {
+    let one = |(requirement, status): &(&Requirement, Status)| {
+        json!({
+            "name": requirement.name, "mark": requirement.mark(), "verdict": status.word(), "reason": status.reason(),
+            "conditions": requirement.conditions,
+        })
+    };
+    judged.iter().map(one).collect()
+}
+
+fn condition(j: &Judged<'_>) -> Value {
+    let (kind, verdict) = (format!("{:?}", j.proof.kind).to_lowercase(), j.word.to_lowercase());
+    let time = j.proof.time.as_secs_f64();
+    let mut out = json!({ "condition": j.proof.name, "kind": kind, "verdict": verdict, "seconds": time, "by": j.means });
+    if let Some(opinion) = &j.second {
+        out[second::NAME] = match opinion {
+            Opinion::Confirmed => json!("confirmed"),
+            Opinion::Doubted(why) => json!(why),
+            Opinion::NotAsked => json!(null),
+        };
+    }
+    if let Some(refuted) = &j.refuted {
+        out["counterexample"] = refuted.json();
+    }
+    out
+}
