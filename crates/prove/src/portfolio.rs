@@ -77,6 +77,10 @@ pub(crate) const PASS: [(Attempt, u32); 14] = [
     (Attempt::Ground(Slice::All, Manner::Few), 8),
     (Attempt::Ground(Slice::Spoken, Manner::Strict), 8),
 ];
+/// What the first pass ends with for a condition about definedness: `8 - n` is undefined only from nine processes on.
+pub(crate) const LARGE_SYSTEMS: (Attempt, u32) = (Attempt::Large, 16);
+/// The most passes. In the later ones every attempt has the whole timeout, so only attempts that give up by themselves get that far.
+pub(crate) const MAX_PASSES: u32 = 12;
 /// What each pass begins with where a condition has steps, which share the time.
 pub(crate) const STEPS: (Attempt, u32) = (Attempt::Rounds, 40);
 /// One share of the first pass.

@@ -17,7 +17,7 @@ use crate::ground::{Engine, Fact, Figures, Options, Outcome};
 use crate::limit::{self, Limits};
 use crate::origin::Origin;
 use crate::pieces;
-use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, PARAMETRIC, PASS, STEPS};
+use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, LARGE_SYSTEMS, MAX_PASSES, PARAMETRIC, PASS, STEPS};
 use crate::slice::Slice;
 use crate::solve::{Refutation, quantified};
 use crate::solver::{self, Choice, Solver, SolverError};
@@ -289,10 +289,11 @@ fn attempts(
     }
     let mut reasons: Vec<String> = Vec::new();
     let mut tried = vec![];
-    for pass in 0u32.. {
+    for pass in 0..MAX_PASSES {
         let steps = Some(&STEPS).filter(|_| !condition.steps.is_empty());
         let begin = if pass == 0 { &first[..] } else { parametric };
-        for (attempt, shares) in steps.into_iter().chain(begin).chain(&PASS).copied() {
+        let end = Some(&LARGE_SYSTEMS).filter(|_| pass == 0 && condition.kind == ConditionKind::Defined);
+        for (attempt, shares) in steps.into_iter().chain(begin).chain(&PASS).chain(end).copied() {
             if matches!(attempt, Attempt::Large) && !reasons.iter().any(|why| why.starts_with(SATURATED)) {
                 continue;
             }
@@ -313,7 +314,7 @@ fn attempts(
             }
         }
     }
-    unreachable!("the time is up at some time")
+    Ok((Verdict::Unknown(reasons.join("; ")), None))
 }
 
 /// A counterexample counts only where all is assumed that the text assumes.

@@ -4,6 +4,7 @@ mod bad_input;
 mod documents;
 mod files;
 mod mutants_proved;
+mod prover_verdicts;
 mod restarts;
 mod simulated;
 mod table;
