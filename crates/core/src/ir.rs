@@ -27,6 +27,8 @@ pub(crate) mod sample;
 pub mod sorts;
 pub mod text;
 pub mod transfer;
+#[doc(hidden)]
+pub mod typed;
 mod walk;
 pub mod widths;
 

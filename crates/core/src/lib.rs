@@ -29,8 +29,6 @@ mod set;
 pub mod spec;
 pub mod system;
 pub mod trace;
-#[doc(hidden)]
-pub mod typed;
 pub mod value;
 mod word;
 
@@ -38,6 +36,8 @@ pub use context::Context;
 pub use datum::{Bounds, Datum, Sort};
 pub use describe::{Described, describe};
 pub use heard_of::HeardOf;
+#[doc(hidden)]
+pub use ir::typed;
 pub use machine::{Interpreted, Machine, Native};
 pub use mailbox::{Mailbox, Outbox, Pool, broadcast, broadcast_some, each, silent, to, to_all};
 pub use pid::{MAX_PROCESSES, Phase, Pid};
