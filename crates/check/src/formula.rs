@@ -4,260 +4,191 @@
 //! becomes two conjuncts: one that reads a single process ([`Reads::One`]) and one that reads a process and the coordinator
 //! ([`Reads::Leader`]). Each is a table over local states. `anchored` counts, so it stays whole.
 
-use crate::text::names;
-use heardof_core::ir::widths::word_of;
-use heardof_core::ir::{Expr, ExprNode, Function, SpecText};
+use crate::inline::{self, inlined, quantified};
+use heardof_core::Program;
+use heardof_core::ir::{Op, Speaks};
+use heardof_core::program::Fragment;
+use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, SystemOp, Variable};
+
+/// The effects whose results are the same in all states of a round.
+const FIXED: Effects = Effects::ROUND.union(Effects::PHASE).union(Effects::PARAMETERS).union(Effects::COORDINATOR).union(LOCAL);
+/// The effects that read nothing of a system.
+const LOCAL: Effects = Effects::ASSIGNS.union(Effects::NUMBERING);
 
 /// A conjunct of a state formula.
-pub struct Conjunct<'a> {
-    /// The name of the system in the text.
-    pub system: &'a str,
+pub struct Conjunct {
     /// What it reads of the current state.
-    pub reads: Reads<'a>,
-    /// The formula: for `One`, `Leader` and `Two` the body of the quantifier.
-    pub body: &'a Expr,
-    /// For `Whole` formulas of the form `s.forall(|i| ..) || ..`: the variable and the body of that quantifier, if it reads only s[i].
-    /// If it holds for every process, the rest need not be evaluated.
-    pub unless: Option<(&'a str, &'a Expr)>,
+    pub reads: Reads,
+    /// The formula: for `One`, `Leader` and `Two` the body of the quantifier, as a function of its processes.
+    pub body: Fragment,
+    /// For `Whole` formulas of the form `s.forall(|i| ..) || ..`: the body of that quantifier, if it reads only s[i]. If it holds for
+    /// every process, the rest need not be evaluated.
+    pub unless: Option<Fragment>,
+    /// The quantified formula, if its body reads the initial state of another process than its own.
+    whole_if_firsts_vary: Option<Fragment>,
 }
 
-impl Conjunct<'_> {
-    /// Whether it reads the first state of a process other than those it quantifies over.
-    pub fn reads_other_firsts(&self) -> bool {
-        let own = |e: &Expr| match (&e.node, self.reads) {
-            (ExprNode::Var(v), Reads::One(i) | Reads::Leader(i)) => v == i,
-            (ExprNode::Var(v), Reads::Two(i, j)) => v == i || v == j,
-            _ => false,
-        };
-        self.body.any(&|e| matches!(&e.node, ExprNode::Method(m, _, args) if m == "initially" && !args.first().is_some_and(own)))
+impl Conjunct {
+    /// From now on the initial states differ from state to state, so a table over local states cannot depend on those of others.
+    pub fn firsts_vary(&mut self) {
+        if let Some(whole) = self.whole_if_firsts_vary.take() {
+            (self.reads, self.body) = (Reads::Whole, whole);
+        }
     }
 }
 
 /// What a conjunct reads of the current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reads<'a> {
+pub enum Reads {
     /// `forall(|i| ..)` that reads only s[i].
-    One(&'a str),
+    One,
     /// `forall(|i| ..)` that reads s[i] and s[s.coordinator()].
-    Leader(&'a str),
+    Leader,
     /// `forall_pairs(|i, j| ..)` that reads only s[i] and s[j].
-    Two(&'a str, &'a str),
+    Two,
     /// Anything else.
     Whole,
 }
 
 /// The conjuncts of a specification function over one state.
-pub fn conjuncts<'a>(text: &'a SpecText) -> Vec<Conjunct<'a>> {
-    let (Ok(body), Some(system)) = (&text.function.body, text.function.params.first()) else { return vec![] };
+pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
+    let Ok(body) = &function.body else { return vec![] };
+    let compile = |vars: &[Variable], e: &Expr| Fragment::new(program, Speaks::State, &function.params, vars, e);
     let mut out = vec![];
-    split(system, body, &mut out);
+    for part in inline::conjuncts(&inlined(program.typed(), body)) {
+        let local = universal(part).and_then(|(vars, body)| {
+            let conjunct = |body: &Expr| {
+                let reads = reads(body, &vars)?;
+                let is_other = |e: &Expr| e.call_of(SystemOp::Initially).is_some_and(|args| !is_one_of(&args[1], &vars));
+                Some(Conjunct {
+                    reads,
+                    body: compile(&vars, body),
+                    unless: None,
+                    whole_if_firsts_vary: body.any(&is_other).then(|| compile(&[], part)),
+                })
+            };
+            inline::conjuncts(body).into_iter().map(conjunct).collect::<Option<Vec<_>>>()
+        });
+        out.extend(local.unwrap_or_else(|| {
+            let unless = unless(part).map(|(vars, body)| compile(&vars, body));
+            vec![Conjunct { reads: Reads::Whole, body: compile(&[], part), unless, whole_if_firsts_vary: None }]
+        }));
+    }
     out
 }
 
-fn conjuncts_of(e: &Expr) -> Vec<&Expr> {
-    match &e.node {
-        ExprNode::Op(heardof_core::ir::Op::And, a, b) if !e.any(&|e| matches!(e.node, ExprNode::LetCond(..))) => {
-            conjuncts_of(a).into_iter().chain(conjuncts_of(b)).collect()
-        }
-        ExprNode::Block(es) if es.len() == 1 => conjuncts_of(&es[0]),
-        _ => vec![e],
-    }
+/// For a function over two states of the form `new.forall(|i| body)`, where `body` reads only old[i] and new[i]: the body.
+pub fn each_process(program: &Program, function: &Function) -> Option<Fragment> {
+    let formula = inlined(program.typed(), function.body.as_ref().ok()?);
+    let (vars, body) = universal(&formula).filter(|(vars, _)| vars.len() == 1)?;
+    let is_foreign = |e: &Expr| match &e.node {
+        Node::Index(_, process) => !is_one_of(process, &vars),
+        node => !FIXED.contains(node.own_effects()),
+    };
+    (!body.any(&is_foreign)).then(|| Fragment::new(program, Speaks::Step, &function.params, &vars, body))
 }
 
-fn split<'a>(system: &'a str, e: &'a Expr, out: &mut Vec<Conjunct<'a>>) {
-    for part in conjuncts_of(e) {
-        let whole = Conjunct { system, reads: Reads::Whole, body: part, unless: unless(part, system) };
-        let Some((name, vars, body)) = quantifier(part, system) else {
-            out.push(whole);
-            continue;
-        };
-        let bodies = conjuncts_of(body);
-        let reads = |body: &'a Expr| match (name, vars.as_slice()) {
-            ("forall", [i]) => match of_now(body, system) {
-                Some(read) if read.iter().all(|r| *r == Read::Of(i)) => Some(Reads::One(i)),
-                Some(read) if read.iter().all(|r| *r == Read::Of(i) || *r == Read::OfLeader) => Some(Reads::Leader(i)),
-                _ => None,
-            },
-            ("forall_pairs", [i, j]) => match of_now(body, system) {
-                Some(read) if read.iter().all(|r| *r == Read::Of(i) || *r == Read::Of(j)) => Some(Reads::Two(i, j)),
-                _ => None,
-            },
-            _ => None,
-        };
-        let parts: Option<Vec<_>> =
-            bodies.iter().map(|b| reads(b).map(|reads| Conjunct { system, reads, body: b, unless: None })).collect();
-        match parts {
-            Some(parts) => out.extend(parts),
-            None => out.push(whole),
-        }
-    }
+/// Whether a function over one state depends on the phase and the multiset of local states alone.
+pub fn anonymous(function: &Function) -> bool {
+    let states = Effects::STATE | Effects::INITIAL_STATE | Effects::OCCURRING_VALUES;
+    (states | Effects::QUANTIFIES | Effects::COUNTS | Effects::PHASE | Effects::ASSIGNS).contains(function.effects())
+}
+
+/// The variables and the body of `s.forall(..)` or `s.forall_pairs(..)`.
+fn universal(e: &Expr) -> Option<(Vec<Variable>, &Expr)> {
+    let [system, closure] = e.call_of(SystemOp::Forall).or(e.call_of(SystemOp::ForallPairs))? else { return None };
+    system.variable().and_then(|_| quantified(closure))
 }
 
 /// The first alternative of a disjunction, if it is `s.forall(|i| body)` whose body reads only s[i].
-fn unless<'a>(e: &'a Expr, system: &'a str) -> Option<(&'a str, &'a Expr)> {
-    let ExprNode::Op(heardof_core::ir::Op::Or, first, _) = &e.node else { return None };
-    let ("forall", vars, body) = quantifier(first, system)? else { return None };
-    let [i] = vars.as_slice() else { return None };
-    let own = of_now(body, system)?.iter().all(|r| *r == Read::Of(i));
-    let first_states = body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"));
-    (own && !first_states).then_some((*i, body))
+fn unless(e: &Expr) -> Option<(Vec<Variable>, &Expr)> {
+    let Node::Op(Op::Or, first, _) = &e.node else { return None };
+    universal(first).filter(|(vars, body)| reads(body, vars) == Some(Reads::One) && !body.effects().contains(Effects::INITIAL_STATE))
 }
 
-/// Whether a function over one state names no particular process, so that permuting the local states does not change its result: its system
-/// is only quantified over, counted and indexed, and it calls nothing but `implies`.
-pub fn anonymous(f: &Function) -> bool {
-    const NAMELESS: [&str; 11] = [
-        "forall",
-        "exists",
-        "forall_pairs",
-        "count",
-        "n",
-        "phase",
-        "exists_phase",
-        "forall_phase",
-        "initially",
-        "exists_value",
-        "forall_value",
-    ];
-    fn nameless(e: &Expr, system: &str) -> bool {
-        let is_system = |e: &Expr| matches!(&e.node, ExprNode::Var(v) if v == system);
-        match &e.node {
-            ExprNode::Index(of, at) if is_system(of) => nameless(at, system),
-            ExprNode::Method(m, of, args) if is_system(of) => NAMELESS.contains(&m.as_str()) && args.iter().all(|a| nameless(a, system)),
-            ExprNode::Call(f, args) => (f == "implies" || word_of(f).is_some()) && args.iter().all(|a| nameless(a, system)),
-            // Given away, the system may be asked anything.
-            ExprNode::Var(v) => v != system,
-            _ => e.children().into_iter().all(|c| nameless(c, system)),
+fn is_one_of(e: &Expr, vars: &[Variable]) -> bool {
+    e.variable().is_some_and(|variable| vars.contains(variable))
+}
+
+/// What the body of a quantifier over `vars` reads; `None` if it may read the current state of any other process.
+fn reads(body: &Expr, vars: &[Variable]) -> Option<Reads> {
+    let (mut is_local, mut reads_leader) = (true, false);
+    body.walk(&mut |e| match &e.node {
+        Node::Index(_, process) if is_one_of(process, vars) => {}
+        Node::Index(_, process) if vars.len() == 1 && process.call_of(SystemOp::Coordinator).is_some() => reads_leader = true,
+        // The initial states are part of the table's key, and what an inner quantifier's body reads is looked at by itself.
+        Node::Builtin(Builtin::System(_), _) => {
+            is_local &= (FIXED | Effects::INITIAL_STATE | Effects::QUANTIFIES | Effects::COUNTS).contains(e.node.own_effects());
         }
-    }
-    match (&f.body, f.params.as_slice()) {
-        (Ok(body), [system]) => nameless(body, system),
-        _ => false,
-    }
-}
-
-/// `s.forall(|i| body)` as its name, variables and body, if no closure in the body has a parameter of the same name: what it reads there is
-/// another process.
-fn quantifier<'a>(e: &'a Expr, system: &str) -> Option<(&'a str, Vec<&'a str>, &'a Expr)> {
-    let ExprNode::Method(name, of, args) = &e.node else { return None };
-    let ([Expr { node: ExprNode::Lambda(l), .. }], ExprNode::Var(v)) = (args.as_slice(), &of.node) else { return None };
-    let vars = l.params.iter().map(|(p, _)| match p {
-        heardof_core::ir::Pat::Bind(name) => Some(name.as_str()),
-        _ => None,
+        node => is_local &= FIXED.contains(node.own_effects()),
     });
-    let vars = vars.collect::<Option<Vec<_>>>()?;
-    (v == system && !rebinds(&l.body, &vars)).then_some((name.as_str(), vars, &l.body))
-}
-
-/// Whether a closure in `e` has a parameter with one of these names.
-fn rebinds(e: &Expr, vars: &[&str]) -> bool {
-    e.any(&|e| {
-        let ExprNode::Lambda(l) = &e.node else { return false };
-        let mut bound = vec![];
-        l.params.iter().for_each(|(pat, _)| names(pat, &mut bound));
-        bound.iter().any(|name| vars.contains(name))
+    is_local.then_some(match (vars, reads_leader) {
+        ([_], false) => Reads::One,
+        ([_], true) => Reads::Leader,
+        _ => Reads::Two,
     })
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Read<'a> {
-    Of(&'a str),
-    OfLeader,
-}
-
-/// The current local states that `e` reads; `None` if it may read others.
-fn of_now<'a>(e: &'a Expr, system: &str) -> Option<Vec<Read<'a>>> {
-    match &e.node {
-        ExprNode::Index(_, i) => match &i.node {
-            ExprNode::Var(v) => Some(vec![Read::Of(v)]),
-            ExprNode::Method(m, of, _) if m == "coordinator" && matches!(&of.node, ExprNode::Var(v) if v == system) => {
-                Some(vec![Read::OfLeader])
-            }
-            _ => None,
-        },
-        ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == system) => {
-            if ["exists_value", "forall_value", "image", "join", "set", "kernel", "component"].contains(&m.as_str()) {
-                return None;
-            }
-            together(args.iter(), system)
-        }
-        // A helper that is given the system may read anything.
-        ExprNode::Var(v) if v == system => None,
-        // A name bound here may hide the quantified one: give up rather than look closer.
-        ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) => None,
-        _ => together(e.children(), system),
-    }
-}
-
-fn together<'a>(es: impl IntoIterator<Item = &'a Expr>, system: &str) -> Option<Vec<Read<'a>>> {
-    let mut all = vec![];
-    for e in es {
-        all.extend(of_now(e, system)?);
-    }
-    Some(all)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use heardof_algorithms::last_voting::LastVoting;
     use heardof_core::ir::text::parse_functions;
-    use heardof_core::ir::{Speaks, SpecKind};
+    use heardof_core::ir::{SpecKind, SpecText};
 
-    fn shapes(body: &str) -> Vec<String> {
-        let function = parse_functions(&format!("(fn f (s) {body})")).unwrap().remove(0);
-        let text =
-            SpecText { name: "f".into(), kind: SpecKind::Termination, speaks: Speaks::State, problem: None, doc: String::new(), function };
-        conjuncts(&text).iter().map(|c| format!("{:?}", c.reads)).collect()
+    /// LastVoting with this function of `s` as its last specification function, and the helpers `own(s, i)` and `same(a, b)`.
+    fn program(body: &str) -> Program {
+        let mut a = heardof_core::describe::<LastVoting<u64>>().expect("it has a description");
+        let helpers = "(fn own (s i) (op == (field (index s i) x) 1)) (fn same (a b) (op == (ascribe \"Pid\" a) b))";
+        a.functions.extend(parse_functions(helpers).expect(helpers));
+        let function = parse_functions(&format!("(fn f (s) {body})")).expect(body).remove(0);
+        let (name, doc) = ("f".into(), String::new());
+        a.specs.push(SpecText { name, kind: SpecKind::Termination, speaks: Speaks::State, problem: None, doc, function });
+        Program::new(&a).expect(body)
+    }
+
+    fn last(program: &Program) -> &Function {
+        &program.typed().specs.last().expect("it was added").function
+    }
+
+    fn x(process: &str) -> String {
+        format!("(field (index s {process}) x)")
     }
 
     #[test]
     fn what_a_conjunct_reads() {
-        let x = |i: &str| format!("(field (index s {i}) x)");
+        use Reads::*;
+        let forall = |body: String| format!("(method forall s (lam (i) {body}))");
         let cases = [
-            (format!("(method forall s (lam (i) (op && (op == {} 1) (op == {} 2))))", x("i"), x("i")), vec!["One(\"i\")", "One(\"i\")"]),
-            (format!("(method forall s (lam (i) (op == {} {})))", x("i"), x("(method coordinator s)")), vec!["Leader(\"i\")"]),
-            (format!("(method forall_pairs s (lam (i j) (op == {} {})))", x("i"), x("j")), vec!["Two(\"i\", \"j\")"]),
-            (format!("(method forall s (lam (i) (method exists s (lam (j) (op == {} {})))))", x("i"), x("j")), vec!["Whole"]),
-            (
-                format!("(method forall s (lam (i) (method exists s (lam (j) (op == {} (field (method initially s j) x))))))", x("i")),
-                vec!["One(\"i\")"],
-            ),
-            (
-                format!("(op && (method forall s (lam (i) (op == {} 1))) (method exists s (lam (i) (op == {} 1))))", x("i"), x("i")),
-                vec!["One(\"i\")", "Whole"],
-            ),
-            ("(method forall s (lam (i) (call helper s i)))".into(), vec!["Whole"]),
-            (format!("(method forall s (lam (i) (method forall s (lam (i) (op == {} 1)))))", x("i")), vec!["Whole"]),
-            (
-                format!("(method forall s (lam (i) (method exists s (lam (i) (op == (field (method initially s i) x) {})))))", x("j")),
-                vec!["Whole"],
-            ),
-            (format!("(method forall s (lam (i) (op > (method len (method kernel s)) {})))", x("i")), vec!["Whole"]),
+            (forall(format!("(op && (op == {} 1) (op == {} 2))", x("i"), x("i"))), vec![One, One]),
+            (forall(format!("(op == {} {})", x("i"), x("(method coordinator s)"))), vec![Leader]),
+            (format!("(method forall_pairs s (lam (i j) (op == {} {})))", x("i"), x("j")), vec![Two]),
+            (forall(format!("(method exists s (lam (j) (op == {} {})))", x("i"), x("j"))), vec![Whole]),
+            (forall(format!("(method exists s (lam (j) (op == {} (field (method initially s j) x))))", x("i"))), vec![One]),
+            (format!("(op && {} (method exists s (lam (i) (call own s i))))", forall("(call own s i)".into())), vec![One, Whole]),
+            (forall("(call own s (method coordinator s))".into()), vec![Whole]),
+            (forall(forall(format!("(op == {} 1)", x("i")))), vec![Whole]),
+            (forall(format!("(block (let i (method coordinator s)) (op == {} 1))", x("i"))), vec![Whole]),
+            (forall("(block (let t s) (method is_empty (method kernel t)))".into()), vec![Whole]),
         ];
         for (body, expected) in cases {
-            assert_eq!(shapes(&body), expected, "{body}");
+            let program = program(&body);
+            assert_eq!(conjuncts(&program, last(&program)).iter().map(|c| c.reads).collect::<Vec<_>>(), expected, "{body}");
         }
     }
 
     #[test]
-    fn whoever_is_in_which_state() {
-        let nameless = |body: &str| anonymous(&parse_functions(&format!("(fn f (s) {body})")).unwrap().remove(0));
-        let x = |i: &str| format!("(field (index s {i}) x)");
-        let yes = [
-            format!("(method forall s (lam (i) (op == {} 1)))", x("i")),
-            format!("(op > (op * 2 (method count s (lam (i) (op == {} 1)))) (method n s))", x("i")),
-            "(method exists_value s (lam (v) (method forall s (lam (i) (method is (field (index s i) decision) v)))))".into(),
-            format!("(method forall s (lam (i) (call implies (op == {} 1) (method exists_phase s (lam (t) true)))))", x("i")),
-        ];
-        let no = [
-            format!("(op == {} 1)", x("(method coordinator s)")),
-            "(method forall s (lam (i) (op == i (method coordinator s))))".into(),
-            format!("(op == {} 1)", x("(field (method parameters s) manager)")),
-            "(op > (method len (method kernel s)) 1)".into(),
-            "(method forall s (lam (i) (call helper s i)))".into(),
-            "(method forall s (lam (i) (call helper i)))".into(),
-        ];
-        yes.iter().for_each(|body| assert!(nameless(body), "{body}"));
-        no.iter().for_each(|body| assert!(!nameless(body), "{body}"));
+    fn an_anonymous_function_names_no_process() {
+        for (body, expected) in [
+            ("(method forall s (lam (i) (call own s i)))".to_string(), true),
+            (format!("(op > (op * 2 (method count s (lam (i) (op == {} 1)))) (method n s))", x("i")), true),
+            ("(method exists_value s (lam (v) (method forall s (lam (i) (method is (field (index s i) decision) v)))))".into(), true),
+            (format!("(op == {} 1)", x("(method coordinator s)")), false),
+            ("(method forall s (lam (i) (call same i (method coordinator s))))".into(), false),
+            ("(op > (method len (method kernel s)) 1)".into(), false),
+            ("(op > (method round s) 1)".into(), false),
+        ] {
+            assert_eq!(anonymous(last(&program(&body))), expected, "{body}");
+        }
     }
 }

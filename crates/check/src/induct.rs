@@ -19,8 +19,9 @@ use crate::run::{LeftOut, Monitor, Progress, Violation, facts};
 use crate::text::Facts;
 use heardof_core::Datum;
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, ExprNode, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
+use heardof_core::typed::{Effects, Typed};
 use search::{Searched, Task, poll, search};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -147,11 +148,12 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, sign
     let (values, phases) = (options.values.count(n), options.phases.unwrap_or(3));
     let bounds = Bounds { n, values, phases, nat: n };
     let (all, requests) = (parameters(machine, facts, options, n)?, requests(a, facts, &bounds)?);
-    let mut tasks = vec![];
+    let (mut tasks, typed) = (vec![], Typed::new(a));
     for phase in 0..if facts.uses_round { phases } else { 1 } {
         for k in 0..a.rounds.len() {
             // Parameters that nothing here reads matter only through the coordinator, up to renaming.
-            let interchangeable = facts.asymmetric.is_none() && a.faults.is_none() && !reads_parameters(a, k);
+            let interchangeable =
+                facts.asymmetric.is_none() && a.faults.is_none() && typed.as_ref().is_ok_and(|typed| !reads_parameters(typed, k));
             let mut leaders = BTreeSet::new();
             for d in &all {
                 poll(a, n, signals)?;
@@ -174,13 +176,10 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, sign
     Ok(tasks)
 }
 
-fn reads_parameters(a: &Algorithm, k: usize) -> bool {
+fn reads_parameters(a: &Typed, k: usize) -> bool {
     let round = [&a.init, &a.rounds[k].send, &a.rounds[k].update];
     let specs = a.specs.iter().filter(|s| s.kind != SpecKind::Resilience).map(|s| &s.function);
-    let functions = round.into_iter().chain(&a.functions).chain(&a.halted).chain(specs);
-    functions
-        .into_iter()
-        .any(|f| f.body.as_ref().is_ok_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "parameters"))))
+    round.into_iter().chain(&a.halted).chain(specs).any(|f| f.effects().contains(Effects::PARAMETERS))
 }
 
 /// The input vectors whose first states are to be told apart.

@@ -6,22 +6,25 @@
 
 mod table;
 
-use crate::formula::{Conjunct, Reads, anonymous, conjuncts};
+use crate::formula::{Conjunct, Reads, anonymous, conjuncts, each_process};
 use crate::options::MAX_N;
 use crate::step::Stepper;
 use crate::text::Facts;
-use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Pat, SpecKind, SpecText};
-use heardof_core::machine::interpreted::evaluate;
-use heardof_core::machine::{Stuck, Subject};
-use heardof_core::{Datum, Pid};
+use heardof_core::Pid;
+use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
+use heardof_core::machine::{Interpreted, Machine, Stuck, Subject};
+use heardof_core::program::Fragment;
+use heardof_core::typed::Effects;
 use table::{EVERYBODY, Key, SAME, Verdicts, key};
 
 /// All specification functions of an algorithm, prepared.
 pub struct Judge<'a> {
     algorithm: &'a Algorithm,
     /// For each specification function: its conjuncts, if it speaks of one state and has a text.
-    pub parts: Vec<Vec<Conjunct<'a>>>,
-    steps: Vec<Option<(&'a str, &'a Expr)>>,
+    pub parts: Vec<Vec<Conjunct>>,
+    steps: Vec<Option<Fragment>>,
+    /// For each specification function: it is or calls native code, so only the machine can evaluate it.
+    native: Vec<bool>,
     steps_are_local: bool,
     /// For each specification function: no process has a name of its own in it.
     anonymous: Vec<bool>,
@@ -43,11 +46,11 @@ pub struct Together {
 }
 
 /// The place of a table in [`Together`].
-fn place(reads: Reads<'_>) -> Option<usize> {
+fn place(reads: Reads) -> Option<usize> {
     match reads {
-        Reads::One(_) => Some(0),
-        Reads::Leader(_) => Some(1),
-        Reads::Two(..) => Some(2),
+        Reads::One => Some(0),
+        Reads::Leader => Some(1),
+        Reads::Two => Some(2),
         Reads::Whole => None,
     }
 }
@@ -74,21 +77,38 @@ impl VerdictKey {
 }
 
 impl<'a> Judge<'a> {
-    /// Prepares the specification of `a`, which is [`Interpreted::text`](heardof_core::machine::Interpreted::text): parts of it are evaluated.
-    pub fn new(a: &'a Algorithm) -> Self {
-        let parts = a.specs.iter().map(|s| if is_state(&s.kind, &s.function.params) { conjuncts(s) } else { vec![] });
-        let parts: Vec<Vec<_>> = parts.collect();
-        let each = |s: &'a SpecText| is_step(&s.kind, &s.function.params).then(|| each_process(s));
-        let steps: Vec<Option<Option<_>>> = a.specs.iter().map(each).collect();
-        let steps_are_local = steps.iter().flatten().all(Option::is_some);
-        let steps = steps.into_iter().map(Option::flatten).collect();
+    /// Prepares the specification of an algorithm. Parts of it are evaluated by `text`.
+    pub fn new(text: &'a Interpreted) -> Self {
+        let a = text.algorithm();
+        let readable = |k: usize| {
+            let program = text.program().ok()?;
+            Some((program, &program.typed().specs[k].function)).filter(|(_, function)| !function.effects().contains(Effects::NATIVE))
+        };
+        let (mut parts, mut steps, mut native, mut nameless, mut steps_are_local) = (vec![], vec![], vec![], vec![], true);
+        for (k, SpecText { kind, function: written, .. }) in a.specs.iter().enumerate() {
+            let function = readable(k);
+            parts.push(function.filter(|_| is_state(kind, &written.params)).map_or(vec![], |(program, f)| conjuncts(program, f)));
+            steps.push(function.filter(|_| is_step(kind, &written.params)).and_then(|(program, f)| each_process(program, f)));
+            steps_are_local &= !is_step(kind, &written.params) || steps[k].is_some();
+            native.push(function.is_none());
+            nameless.push(function.is_some_and(|(_, f)| anonymous(f)));
+        }
         // Two tables for each conjunct: itself, and its first alternative.
         let mut tables = vec![0];
         for parts in &parts {
             tables.push(tables[tables.len() - 1] + (2 * parts.len()).max(1));
         }
-        let anonymous = a.specs.iter().map(|s| anonymous(&s.function)).collect();
-        Judge { algorithm: a, parts, steps, steps_are_local, anonymous, tables, verdicts: Verdicts::default(), rows_recur: true }
+        Judge {
+            algorithm: a,
+            parts,
+            steps,
+            native,
+            steps_are_local,
+            anonymous: nameless,
+            tables,
+            verdicts: Verdicts::default(),
+            rows_recur: true,
+        }
     }
 
     /// From now on these are the first states.
@@ -113,11 +133,7 @@ impl<'a> Judge<'a> {
     /// From now on the first states differ from state to state: a conjunct that reads the first state of another process than those it
     /// quantifies over is no table over local states any more.
     pub fn firsts_vary(&mut self) {
-        for part in self.parts.iter_mut().flatten() {
-            if part.reads_other_firsts() {
-                part.reads = Reads::Whole;
-            }
-        }
+        self.parts.iter_mut().flatten().for_each(Conjunct::firsts_vary);
     }
 
     /// The functions over one state that are due before round `k` of the phase, with what makes them due.
@@ -145,11 +161,7 @@ impl<'a> Judge<'a> {
 
     /// Whether a function has to be evaluated as a whole, or some of it: it reads more than tables know, or it has no text.
     pub fn is_whole(&self, spec: usize) -> bool {
-        self.is_native(spec) || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
-    }
-
-    fn is_native(&self, spec: usize) -> bool {
-        self.algorithm.specs[spec].function.body.is_err()
+        self.native[spec] || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
     }
 
     /// These functions, due before round `k`, taken together. There is one set of functions for each round.
@@ -267,7 +279,7 @@ impl<'a> Judge<'a> {
 
     /// Whether every conjunct of `spec` that would have to be evaluated as a whole holds by its first alternative, by table.
     pub fn spared(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
-        if self.is_native(spec) {
+        if self.native[spec] {
             return Ok(false);
         }
         let page = self.page(stepper, stepper.round(row))?;
@@ -275,15 +287,14 @@ impl<'a> Judge<'a> {
             if self.parts[spec][part].reads != Reads::Whole {
                 continue;
             }
-            let Some((i, body)) = self.parts[spec][part].unless else { return Ok(false) };
+            let Some(body) = &self.parts[spec][part].unless else { return Ok(false) };
             let table = self.tables[spec] + 2 * part + 1;
             for p in page.processes() {
                 let key = key(table, (page.class(p), 0), (row[p], 0));
                 let holds = match self.verdicts.get(page.page, key) {
                     Some(found) => found,
                     None => {
-                        let names = [self.parts[spec][part].system];
-                        let holds = on_processes(stepper, body, &names, &[(i, p)], row, firsts)?;
+                        let holds = on_processes(stepper, body, &[p], row, firsts)?;
                         self.verdicts.keep(page.page, key, holds);
                         holds
                     }
@@ -300,7 +311,7 @@ impl<'a> Judge<'a> {
     pub fn part_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, part: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
         let page = self.page(stepper, stepper.round(row))?;
         match self.parts[spec][part].reads {
-            Reads::One(_) | Reads::Leader(_) => {
+            Reads::One | Reads::Leader => {
                 for p in page.processes() {
                     if !self.one(stepper, spec, part, row, firsts, p)? {
                         return Ok(false);
@@ -308,7 +319,7 @@ impl<'a> Judge<'a> {
                 }
                 Ok(true)
             }
-            Reads::Two(..) => {
+            Reads::Two => {
                 for (p, q) in page.processes().flat_map(|p| page.processes().map(move |q| (p, q))) {
                     if !self.two(stepper, spec, part, row, firsts, p, q)? {
                         return Ok(false);
@@ -316,10 +327,7 @@ impl<'a> Judge<'a> {
                 }
                 Ok(true)
             }
-            Reads::Whole => {
-                let conjunct = &self.parts[spec][part];
-                on_processes(stepper, conjunct.body, &[conjunct.system], &[], row, firsts)
-            }
+            Reads::Whole => on_processes(stepper, &self.parts[spec][part].body, &[], row, firsts),
         }
     }
 
@@ -336,16 +344,14 @@ impl<'a> Judge<'a> {
         let round = stepper.round(row);
         let page = self.page(stepper, round)?;
         let leader = match self.parts[spec][part].reads {
-            Reads::Leader(_) => row[stepper.coordinator(round)?.index()],
+            Reads::Leader => row[stepper.coordinator(round)?.index()],
             _ => 0,
         };
         let key = key(self.tables[spec] + 2 * part, (page.class(p), 0), (row[p], leader));
         if let Some(found) = self.verdicts.get(page.page, key) {
             return Ok(found);
         }
-        let conjunct = &self.parts[spec][part];
-        let (Reads::One(i) | Reads::Leader(i)) = conjunct.reads else { return Err(Stuck::Sort("not a conjunct on one process".into())) };
-        let holds = on_processes(stepper, conjunct.body, &[conjunct.system], &[(i, p)], row, firsts)?;
+        let holds = on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts)?;
         self.verdicts.keep(page.page, key, holds);
         Ok(holds)
     }
@@ -367,9 +373,7 @@ impl<'a> Judge<'a> {
         if let Some(found) = self.verdicts.get(page.page, key) {
             return Ok(found);
         }
-        let conjunct = &self.parts[spec][part];
-        let Reads::Two(i, j) = conjunct.reads else { return Err(Stuck::Sort("not a conjunct on two processes".into())) };
-        let holds = on_processes(stepper, conjunct.body, &[conjunct.system], &[(i, p), (j, q)], row, firsts)?;
+        let holds = on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts)?;
         self.verdicts.keep(page.page, key, holds);
         Ok(holds)
     }
@@ -397,20 +401,18 @@ impl<'a> Judge<'a> {
 
     /// Whether a two-state property holds of a step; `new` has its processes in the order of `old`.
     pub fn step_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, old: &[u32], new: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
-        let Some((var, body)) = self.steps[spec] else {
+        let page = self.page(stepper, stepper.round(old))?;
+        let Some(body) = &self.steps[spec] else {
             let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
             return stepper.set.machine.holds(spec, Subject::Step(&systems.0, &systems.1));
         };
-        let page = self.page(stepper, stepper.round(old))?;
         for p in page.processes() {
             let key = key(self.tables[spec], (page.class(p), 0), (old[p], new[p]));
             let holds = match self.verdicts.get(page.page, key) {
                 Some(found) => found,
                 None => {
                     let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
-                    let names: Vec<&str> = self.algorithm.specs[spec].function.params.iter().map(String::as_str).collect();
-                    let values = [(var, Datum::Pid(Pid::new(p)))];
-                    let holds = truth(evaluate(stepper.set.text, body, Subject::Step(&systems.0, &systems.1), &names, &values)?)?;
+                    let holds = body.holds(stepper.set.text.program()?, Subject::Step(&systems.0, &systems.1), &[Pid::new(p)])?;
                     self.verdicts.keep(page.page, key, holds);
                     holds
                 }
@@ -429,24 +431,9 @@ fn following(stepper: &Stepper<'_>) -> u64 {
 }
 
 /// Evaluates the body of a quantifier on a row, for these processes.
-fn on_processes(
-    stepper: &Stepper<'_>,
-    body: &Expr,
-    names: &[&str],
-    processes: &[(&str, usize)],
-    row: &[u32],
-    firsts: &[u32],
-) -> Result<bool, Stuck> {
-    let system = stepper.system(row, firsts);
-    let values: Vec<(&str, Datum)> = processes.iter().map(|(name, p)| (*name, Datum::Pid(Pid::new(*p)))).collect();
-    truth(evaluate(stepper.set.text, body, Subject::State(&system), names, &values)?)
-}
-
-fn truth(d: Datum) -> Result<bool, Stuck> {
-    match d {
-        Datum::Bool(b) => Ok(b),
-        other => Err(Stuck::Sort(format!("{other} is not a condition"))),
-    }
+fn on_processes(stepper: &Stepper<'_>, body: &Fragment, processes: &[usize], row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+    let processes: Vec<Pid> = processes.iter().copied().map(Pid::new).collect();
+    body.holds(stepper.set.text.program()?, Subject::State(&stepper.system(row, firsts)), &processes)
 }
 
 fn is_state(kind: &SpecKind, params: &[String]) -> bool {
@@ -459,26 +446,4 @@ fn is_state(kind: &SpecKind, params: &[String]) -> bool {
 
 fn is_step(kind: &SpecKind, params: &[String]) -> bool {
     matches!(kind, SpecKind::Lemma { .. }) || (*kind == SpecKind::Property && params.len() == 2)
-}
-
-/// `new.forall(|i| body)` where `body` reads only old[i] and new[i]: the variable and the body.
-fn each_process(spec: &SpecText) -> Option<(&str, &Expr)> {
-    let Ok(body) = &spec.function.body else { return None };
-    let ExprNode::Method(name, of, args) = &body.node else { return None };
-    let ("forall", ExprNode::Var(_), [Expr { node: ExprNode::Lambda(l), .. }]) = (name.as_str(), &of.node, args.as_slice()) else {
-        return None;
-    };
-    let [(Pat::Bind(i), _)] = l.params.as_slice() else { return None };
-    let own = |e: &Expr| match &e.node {
-        ExprNode::Index(_, j) => matches!(&j.node, ExprNode::Var(v) if v == i),
-        ExprNode::Method(m, of, _) => {
-            let system = matches!(&of.node, ExprNode::Var(v) if spec.function.params.contains(v));
-            !system || ["n", "round", "phase", "parameters", "coordinator"].contains(&m.as_str())
-        }
-        ExprNode::Lambda(_) | ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) | ExprNode::Call(..) => {
-            matches!(&e.node, ExprNode::Call(f, _) if f == "implies")
-        }
-        _ => true,
-    };
-    (!l.body.any(&|e| !own(e))).then_some((i.as_str(), &l.body))
 }

@@ -24,6 +24,7 @@ pub mod induct;
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
+mod inline;
 mod inputs;
 mod joint;
 mod judge;

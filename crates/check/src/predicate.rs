@@ -4,20 +4,22 @@
 //! `3 * ho.of(p).len() > 2 * ho.n()` on each process. `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has
 //! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
+use crate::inline::{conjuncts, fresh, inlined, quantified};
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Expr, ExprNode, Op, Pat, Speaks, SpecKind, SpecText};
-use heardof_core::machine::interpreted::{Interpreted, evaluate};
-use heardof_core::machine::{Stuck, Subject};
+use heardof_core::ir::{Op, Speaks, SpecKind};
+use heardof_core::machine::{Interpreted, Stuck, Subject};
+use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Pid, Set};
+use heardof_core::typed::{Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Variable};
+use heardof_core::{Pid, Program, Set};
 
 /// What restricts the adversary in a round.
 #[derive(Default)]
 pub struct Rule {
     /// Conditions on what each process hears.
     one: Vec<Part>,
-    /// Conditions on what a certain process hears: the process, the condition.
-    at: Vec<(Part, Expr)>,
+    /// Conditions on what a certain process hears: the condition, the process.
+    at: Vec<(Part, Part)>,
     /// Conditions on what two processes hear.
     pub two: Vec<Part>,
     /// All processes hear the same set.
@@ -36,12 +38,11 @@ pub struct Rule {
     pub pairs_read_state: bool,
 }
 
-/// A part of a predicate: its function's parameters and the formula with its bound variables.
+/// A part of a predicate, as a function of the processes that it is about.
 pub struct Part {
-    names: Vec<String>,
-    vars: Vec<String>,
-    body: Expr,
-    /// Whether it speaks of the state: the first of two parameters.
+    code: Fragment,
+    /// How many processes it takes.
+    arity: usize,
     reads_state: bool,
 }
 
@@ -56,7 +57,7 @@ pub struct Unsupported {
 
 impl Rule {
     /// The rule made of these predicates.
-    pub fn of<'a>(specs: impl Iterator<Item = &'a SpecText>) -> Result<Rule, Unsupported> {
+    pub fn of<'a>(program: &Program, specs: impl Iterator<Item = &'a Spec>) -> Result<Rule, Unsupported> {
         let mut rule = Rule::default();
         for spec in specs {
             let unsupported = |why: String| Unsupported { predicate: spec.name.clone(), why };
@@ -70,13 +71,15 @@ impl Rule {
                 }
                 Speaks::State | Speaks::Step | Speaks::Size => return Err(unsupported("does not refer to heard-of sets".into())),
             }
-            let names = spec.function.params.clone();
-            let ho = names.last().ok_or_else(|| unsupported("has no parameter".into()))?.clone();
-            rule.coins |= body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "coin"));
-            rule.written.push(Part::new(names.clone(), vec![], body.clone()));
-            for part in conjuncts(body) {
-                rule.add(&names, &ho, part);
-            }
+            let body = inlined(program.typed(), body);
+            let make = |vars: &[Variable], body: &Expr| Part {
+                code: Fragment::new(program, spec.speaks, &spec.function.params, vars, body),
+                arity: vars.len(),
+                reads_state: body.any(&|e| e.ty == Ty::System),
+            };
+            rule.coins |= body.effects().contains(Effects::COIN);
+            rule.written.push(make(&[], &body));
+            conjuncts(&body).into_iter().for_each(|part| rule.add(part, &make));
         }
         rule.pairs_read_state = rule.two.iter().any(|part| part.reads_state);
         Ok(rule)
@@ -92,55 +95,24 @@ impl Rule {
         self.two.is_empty() && !self.uniform && self.kernel.is_empty() && self.whole.is_empty()
     }
 
-    fn add(&mut self, names: &[String], ho: &str, part: &Expr) {
-        let make = |vars: Vec<String>, body: Expr| Part::new(names.to_vec(), vars, body);
-        let is_ho = |e: &Expr| matches!(&e.node, ExprNode::Var(v) if v == ho);
-        if reads_only(part, ho, &[]) {
-            self.one.push(make(vec![], part.clone()));
-            return;
-        }
-        if let ExprNode::Method(name, of, args) = &part.node {
-            if is_ho(of) && name == "uniform" {
-                self.uniform = true;
-                return;
-            }
-            if let ([Expr { node: ExprNode::Lambda(l), .. }], true) = (args.as_slice(), is_ho(of)) {
-                let vars: Option<Vec<String>> = l.params.iter().map(|(p, _)| bound(p)).collect();
-                if let Some(vars) = vars {
-                    if name == "forall" && reads_only(&l.body, ho, &vars) {
-                        self.one.extend(conjuncts(&l.body).into_iter().map(|b| make(vars.clone(), b.clone())));
-                        return;
-                    }
-                    if name == "forall_pairs" && reads_only(&l.body, ho, &vars) {
-                        self.two.push(make(vars, l.body.as_ref().clone()));
-                        return;
-                    }
-                }
-            }
-            // ho.kernel().contains(t): every process hears t.
-            if name == "contains"
-                && matches!(&of.node, ExprNode::Method(m, k, _) if m == "kernel" && is_ho(k))
-                && reads_only(&args[0], ho, &[])
-            {
-                let mut body = part.clone();
-                if let ExprNode::Method(_, of, _) = &mut body.node {
-                    **of = heard_by(ho, "p'");
-                }
-                self.one.push(make(vec!["p'".into()], body));
-                return;
-            }
-        }
-        if let Some(body) = min_len_for_each(part, ho) {
-            self.one.push(make(vec!["p'".into()], body));
-            return;
-        }
-        if names.len() == 1 && reads_kernel_only(part, ho) {
-            self.kernel.push(make(vec![], part.clone()));
-            return;
-        }
-        match only_process(part, ho) {
-            Some(process) => self.at.push((make(vec![], part.clone()), process)),
-            None => self.whole.push(make(vec![], part.clone())),
+    fn add(&mut self, part: &Expr, make: &dyn Fn(&[Variable], &Expr) -> Part) {
+        let local = |op| quantified(&on_variable(part, op)?[1]).filter(|(vars, body)| reads_only(body, vars));
+        if reads_only(part, &[]) {
+            self.one.push(make(&[], part));
+        } else if on_variable(part, HeardOfOp::Uniform).is_some() {
+            self.uniform = true;
+        } else if let Some((vars, body)) = local(HeardOfOp::Forall) {
+            self.one.extend(conjuncts(body).into_iter().map(|conjunct| make(&vars, conjunct)));
+        } else if let Some((vars, body)) = local(HeardOfOp::ForallPairs) {
+            self.two.push(make(&vars, body));
+        } else if is_in_kernel(part) || bounds_min_len(part) {
+            self.one.push(make(&[fresh(0)], &for_one_process(part, fresh(0))));
+        } else if reads_kernel_only(part) {
+            self.kernel.push(make(&[], part));
+        } else if let Some(process) = only_process(part) {
+            self.at.push((make(&[], part), make(&[], process)));
+        } else {
+            self.whole.push(make(&[], part));
         }
     }
 
@@ -159,8 +131,7 @@ impl Rule {
             }
         }
         for (part, process) in self.at.iter().filter(|(part, _)| now(&part)) {
-            let names: Vec<&str> = part.names.iter().map(String::as_str).collect();
-            if evaluate(text, process, view.subject(part.names.len()), &names, &[])? == Datum::Pid(p) && !part.holds(text, view, &[])? {
+            if process.process(text, view)? == p && !part.holds(text, view, &[])? {
                 return Ok(false);
             }
         }
@@ -196,8 +167,7 @@ impl Rule {
             return Ok(true);
         }
         for (part, process) in &self.at {
-            let names: Vec<&str> = part.names.iter().map(String::as_str).collect();
-            let Datum::Pid(p) = evaluate(text, process, view.subject(part.names.len()), &names, &[])? else { continue };
+            let p = process.process(text, view)?;
             if !view.heard.active.contains(&p) && !view.heard.byzantine.contains(&p) && !part.holds(text, view, &[])? {
                 return Ok(false);
             }
@@ -226,31 +196,22 @@ pub struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    fn subject(self, params: usize) -> Subject<'a> {
-        match self.system {
-            Some(system) if params == 2 => Subject::StateHeard(system, self.heard),
-            _ => Subject::Heard(self.heard),
-        }
+    fn subject(self, with_state: bool) -> Subject<'a> {
+        self.system.filter(|_| with_state).map_or(Subject::Heard(self.heard), |system| Subject::StateHeard(system, self.heard))
     }
 }
 
 impl Part {
-    fn new(names: Vec<String>, vars: Vec<String>, body: Expr) -> Self {
-        let reads_state = names.len() == 2 && body.any(&|e| matches!(&e.node, ExprNode::Var(v) if *v == names[0]));
-        Part { names, vars, body, reads_state }
+    fn holds(&self, text: &Interpreted, view: View<'_>, processes: &[Pid]) -> Result<bool, Stuck> {
+        self.code.holds(text.program()?, view.subject(self.reads_state), &processes[..self.arity])
     }
-    fn holds(&self, text: &Interpreted, view: View<'_>, pids: &[Pid]) -> Result<bool, Stuck> {
-        let names: Vec<&str> = self.names.iter().map(String::as_str).collect();
-        let values: Vec<(&str, Datum)> = self.vars.iter().map(String::as_str).zip(pids.iter().map(|p| Datum::Pid(*p))).collect();
-        match evaluate(text, &self.body, view.subject(self.names.len()), &names, &values)? {
-            Datum::Bool(holds) => Ok(holds),
-            other => Err(Stuck::Sort(format!("{other} is not a condition"))),
-        }
+    fn process(&self, text: &Interpreted, view: View<'_>) -> Result<Pid, Stuck> {
+        self.code.process(text.program()?, view.subject(self.reads_state))
     }
 }
 
 /// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the `#[liveness]` ones that speak of it.
-pub fn of_round<'a>(specs: &'a [SpecText], round: &'a str, good_for: Option<usize>) -> impl Iterator<Item = &'a SpecText> {
+pub fn of_round<'a>(specs: &'a [Spec], round: &'a str, good_for: Option<usize>) -> impl Iterator<Item = &'a Spec> {
     specs.iter().filter(move |s| match &s.kind {
         SpecKind::Safety => true,
         SpecKind::Liveness { rounds, stage } => {
@@ -266,113 +227,85 @@ pub fn set_of(mask: u64) -> Set<Pid> {
     (0..64).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
 }
 
-fn conjuncts(e: &Expr) -> Vec<&Expr> {
-    match &e.node {
-        ExprNode::Op(Op::And, a, b) => conjuncts(a).into_iter().chain(conjuncts(b)).collect(),
-        ExprNode::Block(es) if es.len() == 1 => conjuncts(&es[0]),
-        _ => vec![e],
-    }
+/// The arguments of `e`, if it calls `op` on the predicate's parameter.
+fn on_variable(e: &Expr, op: HeardOfOp) -> Option<&[Expr]> {
+    e.call_of(op).filter(|args| args[0].variable().is_some())
 }
 
-fn bound(p: &Pat) -> Option<String> {
-    match p {
-        Pat::Bind(name) => Some(name.clone()),
-        Pat::Wild => Some("_".into()),
+/// Whether the node itself depends on the adversary's choices in this round, or on which processes take part.
+fn reads_choices(e: &Expr) -> bool {
+    let is_about_heard = match &e.node {
+        Node::Builtin(op, _) => op.owner() == Owner::HeardOf,
+        Node::Call(_, args) => args.iter().any(|arg| arg.ty == Ty::HeardOf),
+        _ => false,
+    };
+    is_about_heard && e.node.own_effects().intersects(Effects::HEARD_BY_ONE | Effects::HEARD_BY_ALL | Effects::QUANTIFIES)
+}
+
+/// The process `p` of `ho.of(p)`, `ho.safe(p)` or `ho.coin(p)`.
+fn hearer(e: &Expr) -> Option<&Expr> {
+    match &e.node {
+        Node::Builtin(op, args) if op.effects().contains(Effects::HEARD_BY_ONE) => args.get(1),
         _ => None,
     }
 }
 
 /// Whether the heard-of sets and coins in `e` are only those of `vars`.
-fn reads_only(e: &Expr, ho: &str, vars: &[String]) -> bool {
-    match &e.node {
-        ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == ho) => match m.as_str() {
-            "of" | "safe" | "coin" => matches!(&args[0].node, ExprNode::Var(v) if vars.contains(v)),
-            "n" | "round" | "phase" | "coordinator" | "parameters" | "kernel_before" => true,
-            _ => false,
-        },
-        ExprNode::Var(v) => v != ho,
-        ExprNode::Let(..) | ExprNode::LetCond(..) | ExprNode::Match(..) => false,
-        ExprNode::Lambda(l) => l.params.iter().all(|(p, _)| bound(p).is_some_and(|v| !vars.contains(&v))) && reads_only(&l.body, ho, vars),
-        _ => e.children().into_iter().all(|c| reads_only(c, ho, vars)),
-    }
+fn reads_only(e: &Expr, vars: &[Variable]) -> bool {
+    !e.any(&|e| reads_choices(e) && !hearer(e).and_then(Expr::variable).is_some_and(|process| vars.contains(process)))
 }
 
-/// Whether heard-of sets are read by `ho.kernel()` only.
-fn reads_kernel_only(part: &Expr, ho: &str) -> bool {
-    const FIXED: [&str; 6] = ["kernel", "kernel_before", "n", "parameters", "round", "phase"];
-    match &part.node {
-        ExprNode::Var(v) => v != ho,
-        ExprNode::Method(m, of, args) if args.is_empty() && FIXED.contains(&m.as_str()) => {
-            matches!(&of.node, ExprNode::Var(v) if v == ho) || reads_kernel_only(of, ho)
-        }
-        _ => part.children().into_iter().all(|e| reads_kernel_only(e, ho)),
-    }
+/// Whether `part` reads the choices by `ho.kernel()` only, and neither the state nor the coordinator.
+fn reads_kernel_only(part: &Expr) -> bool {
+    !part.effects().contains(Effects::COORDINATOR)
+        && !part.any(&|e| e.ty == Ty::System || reads_choices(e) && e.call_of(HeardOfOp::Kernel).is_none())
 }
 
-fn heard_by(ho: &str, p: &str) -> Expr {
-    let var = |v: &str| Expr::new(ExprNode::Var(v.into()));
-    Expr::new(ExprNode::Method("of".into(), Box::new(var(ho)), vec![var(p)]))
+/// Whether `part` is `ho.kernel().contains(t)`, which says that every process hears t.
+fn is_in_kernel(part: &Expr) -> bool {
+    part.call_of(SetOp::Contains).is_some_and(|args| on_variable(&args[0], HeardOfOp::Kernel).is_some() && reads_only(&args[1], &[]))
 }
 
-/// `k * ho.min_len() > e` or `ho.min_len() == ho.n()` as a condition on each process; `None` if `min_len` stands where it is not monotone.
-fn min_len_for_each(part: &Expr, ho: &str) -> Option<Expr> {
-    fn is_min_len(e: &Expr, ho: &str) -> bool {
-        matches!(&e.node, ExprNode::Method(m, of, _) if m == "min_len" && matches!(&of.node, ExprNode::Var(v) if v == ho))
+/// Whether `part` is a lower bound on `ho.min_len()`, such as `k * ho.min_len() > e` or `ho.min_len() == ho.n()`.
+fn bounds_min_len(part: &Expr) -> bool {
+    fn is_min_len(e: &Expr) -> bool {
+        on_variable(e, HeardOfOp::MinLen).is_some()
     }
-    fn monotone(e: &Expr, ho: &str) -> bool {
-        is_min_len(e, ho)
-            || match &e.node {
-                ExprNode::Op(Op::Mul, a, b) => {
-                    let factor = |e: &Expr| matches!(e.node, ExprNode::Nat(_));
-                    (factor(a) && monotone(b, ho)) || (factor(b) && monotone(a, ho))
-                }
-                ExprNode::Op(Op::Add, a, b) => (monotone(a, ho) && reads_only(b, ho, &[])) || (monotone(b, ho) && reads_only(a, ho, &[])),
-                _ => false,
-            }
-    }
-    let ExprNode::Op(op, a, b) = &part.node else { return None };
-    let is_n = |e: &Expr| matches!(&e.node, ExprNode::Method(m, of, _) if m == "n" && matches!(&of.node, ExprNode::Var(v) if v == ho));
-    let fits = match op {
-        // None is larger, so that this is `>=`.
-        Op::Eq => (is_min_len(a, ho) && is_n(b)) || (is_min_len(b, ho) && is_n(a)),
-        Op::Gt | Op::Ge => monotone(a, ho) && reads_only(b, ho, &[]),
-        Op::Lt | Op::Le => monotone(b, ho) && reads_only(a, ho, &[]),
-        _ => false,
-    };
-    if !fits {
-        return None;
-    }
-    let mut body = part.clone();
-    body.walk_mut(&mut |e| {
-        if is_min_len(e, ho) {
-            e.node = ExprNode::Method("len".into(), Box::new(heard_by(ho, "p'")), vec![]);
-        }
-    });
-    Some(body)
-}
-
-/// The closed term t, if the only heard-of set in `part` is that of t.
-fn only_process(part: &Expr, ho: &str) -> Option<Expr> {
-    let mut terms: Vec<&Expr> = vec![];
-    let mut others = false;
-    fn visit<'a>(e: &'a Expr, ho: &str, terms: &mut Vec<&'a Expr>, others: &mut bool) {
+    fn monotone(e: &Expr) -> bool {
+        let is_literal = |e: &Expr| matches!(e.node, Node::Nat(_));
         match &e.node {
-            ExprNode::Method(m, of, args) if matches!(&of.node, ExprNode::Var(v) if v == ho) => match m.as_str() {
-                "of" | "safe" | "coin" => terms.push(&args[0]),
-                "n" | "round" | "phase" | "coordinator" | "parameters" | "kernel_before" => {}
-                _ => *others = true,
-            },
-            ExprNode::Var(v) if v == ho => *others = true,
-            _ => e.children().into_iter().for_each(|c| visit(c, ho, terms, others)),
+            Node::Op(Op::Mul, a, b) => (is_literal(a) && monotone(b)) || (is_literal(b) && monotone(a)),
+            Node::Op(Op::Add, a, b) => (monotone(a) && reads_only(b, &[])) || (monotone(b) && reads_only(a, &[])),
+            _ => is_min_len(e),
         }
     }
-    visit(part, ho, &mut terms, &mut others);
-    let strip = |e: &Expr| {
-        let mut e = e.clone();
-        e.walk_mut(&mut |e| e.at = Default::default());
-        e
-    };
-    let first = terms.first().map(|t| strip(t))?;
-    let closed = reads_only(&first, ho, &[]) && !first.any(&|e| matches!(&e.node, ExprNode::Var(v) if v != ho));
-    (!others && closed && terms.iter().all(|t| strip(t) == first)).then_some(first)
+    let is_n = |e: &Expr| on_variable(e, HeardOfOp::N).is_some();
+    match &part.node {
+        // No heard-of set is larger than n, so this is `>=`.
+        Node::Op(Op::Eq, a, b) => (is_min_len(a) && is_n(b)) || (is_min_len(b) && is_n(a)),
+        Node::Op(Op::Gt | Op::Ge, a, b) | Node::Op(Op::Lt | Op::Le, b, a) => monotone(a) && reads_only(b, &[]),
+        _ => false,
+    }
+}
+
+/// `part` with `ho.of(process)` for `ho.kernel()`, and `ho.of(process).len()` for `ho.min_len()`.
+fn for_one_process(part: &Expr, process: Variable) -> Expr {
+    part.clone().rewritten(&mut |e| {
+        let Node::Builtin(Builtin::HeardOf(op @ (HeardOfOp::Kernel | HeardOfOp::MinLen)), args) = &e.node else { return e };
+        let process = Expr::new(Node::Var(process.clone()), Ty::Pid, e.at);
+        let heard = Expr::new(Node::Builtin(HeardOfOp::Of.into(), vec![args[0].clone(), process]), Ty::Set(Box::new(Ty::Pid)), e.at);
+        if *op == HeardOfOp::Kernel { heard } else { Expr::new(Node::Builtin(SetOp::Len.into(), vec![heard]), Ty::Nat, e.at) }
+    })
+}
+
+/// The term t, if the only heard-of set or coin in `part` is that of t, and t has no other variable than the heard-of sets.
+fn only_process(part: &Expr) -> Option<&Expr> {
+    let mut hearers = vec![];
+    part.walk(&mut |e| hearers.extend(reads_choices(e).then(|| hearer(e))));
+    let first = (*hearers.first()?)?;
+    let is_closed = reads_only(first, &[]) && !first.any(&|e| e.variable().is_some() && e.ty != Ty::HeardOf);
+    // A second variable for the heard-of sets may be bound inside `part`.
+    let is_direct =
+        !part.any(&|e| matches!(&e.node, Node::Let(..) | Node::LetCond(..) | Node::Match(..)) && e.children()[0].ty == Ty::HeardOf);
+    (is_closed && is_direct && hearers.iter().all(|hearer| *hearer == Some(first))).then_some(first)
 }

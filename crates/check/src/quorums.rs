@@ -7,7 +7,8 @@
 //! both exceeded by the smallest margin at n = 7, as 3 · 5 − 2 · 7 = 1 and 2 · 4 − 7 = 1.
 
 use crate::options::MAX_N;
-use heardof_core::ir::{Algorithm, Expr, ExprNode, Op};
+use heardof_core::ir::{Algorithm, Op};
+use heardof_core::typed::{Builtin, ContextOp, Expr, HeardOfOp, Node, SystemOp, Typed};
 
 /// `x > n · part / whole`, or `>=` if not `strict`; or the opposite of one of these.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,15 +29,15 @@ impl Threshold {
 /// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None` without thresholds.
 pub fn tightest(a: &Algorithm) -> Option<usize> {
     let mut all = vec![];
-    for body in a.all_functions().filter_map(|f| f.body.as_ref().ok()) {
+    for body in Typed::new(a).ok()?.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| all.extend(threshold(e)));
     }
     (2..=MAX_N).find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
 }
 
 fn threshold(e: &Expr) -> Option<Threshold> {
-    let ExprNode::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else { return None };
-    let has_n = |e: &Expr| e.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "n"));
+    let Node::Op(op @ (Op::Gt | Op::Ge | Op::Lt | Op::Le), left, right) = &e.node else { return None };
+    let has_n = |e: &Expr| e.any(&is_n);
     let (count, n, strict) = match (has_n(left), has_n(right)) {
         (false, true) => (left, right, matches!(op, Op::Gt | Op::Le)),
         (true, false) => (right, left, matches!(op, Op::Lt | Op::Ge)),
@@ -48,6 +49,10 @@ fn threshold(e: &Expr) -> Option<Threshold> {
     (0 < part && part < whole).then(|| Threshold { part: part / common, whole: whole / common, strict })
 }
 
+fn is_n(e: &Expr) -> bool {
+    matches!(e.node, Node::Builtin(Builtin::Context(ContextOp::N) | Builtin::System(SystemOp::N) | Builtin::HeardOf(HeardOfOp::N), _))
+}
+
 /// The greatest common divisor [Euclid].
 fn divisor(a: u64, b: u64) -> u64 {
     if b == 0 { a } else { divisor(b, a % b) }
@@ -56,22 +61,22 @@ fn divisor(a: u64, b: u64) -> u64 {
 /// `k * e / m` as (k, m), where `e` is the number of processes or, if not `of_n`, anything without a factor.
 fn fraction(e: &Expr, of_n: bool) -> Option<(u64, u64)> {
     match &e.node {
-        ExprNode::Op(Op::Mul, a, b) => {
+        Node::Op(Op::Mul, a, b) => {
             let (k, rest) = match (&a.node, &b.node) {
-                (ExprNode::Nat(k), _) => (*k, b),
-                (_, ExprNode::Nat(k)) => (*k, a),
+                (Node::Nat(k), _) => (*k, b),
+                (_, Node::Nat(k)) => (*k, a),
                 _ => return None,
             };
             let (times, parts) = fraction(rest, of_n)?;
             Some((times.checked_mul(k)?, parts))
         }
-        ExprNode::Op(Op::Div, a, b) => {
-            let ExprNode::Nat(m) = b.node else { return None };
+        Node::Op(Op::Div, a, b) => {
+            let Node::Nat(m) = b.node else { return None };
             let (times, parts) = fraction(a, of_n)?;
             Some((times, parts.checked_mul(m)?))
         }
-        ExprNode::Method(m, ..) if of_n => (m == "n").then_some((1, 1)),
-        ExprNode::Method(..) | ExprNode::Var(_) if !of_n => Some((1, 1)),
+        _ if of_n => is_n(e).then_some((1, 1)),
+        Node::Builtin(..) | Node::Call(..) | Node::Var(_) => Some((1, 1)),
         _ => None,
     }
 }
@@ -79,7 +84,8 @@ fn fraction(e: &Expr, of_n: bool) -> Option<(u64, u64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_core::ir::text::parse_expr;
+    use heardof_algorithms::one_third_rule::OneThirdRule;
+    use heardof_core::ir::text::parse_functions;
 
     #[test]
     fn thresholds_are_read_both_ways_round() {
@@ -95,7 +101,11 @@ mod tests {
             (format!("(op > k (op - {n} f))"), None),
             ("(op > k 2)".into(), None),
         ] {
-            let found = threshold(&parse_expr(&text).expect("an expression"));
+            let mut a = heardof_core::describe::<OneThirdRule<u64>>().expect("it has a description");
+            a.rounds[0].update =
+                parse_functions(&format!("(fn update (p m ctx) (block (let k 1) (let f 1) {text}))")).expect(&text).remove(0);
+            let update = Typed::new(&a).expect(&text).rounds.remove(0).update.body.expect("it has a body");
+            let found = threshold(update.children()[2]);
             assert_eq!(found.map(|t| (t.part, t.whole, t.strict)), expected, "{text}");
         }
     }

@@ -146,11 +146,13 @@ pub(crate) fn facts(a: &Algorithm, options: &Options) -> Facts {
     facts
 }
 
-/// The rules of each round: any phase, and a good phase for `stage`. They are evaluated, so `a` is [`Interpreted::text`].
-pub(crate) fn rules(a: &Algorithm, stage: Option<usize>, first_number: u32) -> Result<Vec<Numbered>, CheckError> {
-    let rule = |(k, round): (usize, &heardof_core::ir::Round)| {
+/// The rules of each round: any phase, and a good phase for `stage`.
+pub(crate) fn rules(text: &Interpreted, stage: Option<usize>, first_number: u32) -> Result<Vec<Numbered>, CheckError> {
+    let program = text.program().map_err(|why| CheckError::Stuck { function: text.algorithm().name.clone(), why })?;
+    let a = program.typed();
+    let rule = |(k, round): (usize, &heardof_core::typed::Round)| {
         let unsupported = |u: Unsupported| CheckError::Unsupported { what: format!("the predicate `{}` {}", u.predicate, u.why) };
-        let rule = Rule::of(of_round(&a.specs, &round.name, stage)).map_err(unsupported)?;
+        let rule = Rule::of(program, of_round(&a.specs, &round.name, stage)).map_err(unsupported)?;
         Ok(Numbered::new(rule, first_number + k as u32))
     };
     a.rounds.iter().enumerate().map(rule).collect()
@@ -169,10 +171,11 @@ pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
 }
 
 /// The rules of any phase and of the good phases of every stage.
-pub(crate) fn phases(a: &Algorithm) -> Result<Phases, CheckError> {
+pub(crate) fn phases(text: &Interpreted) -> Result<Phases, CheckError> {
+    let a = text.algorithm();
     let stages = stages(a);
-    let good = stages.iter().zip(1..).map(|(stage, k)| rules(a, Some(*stage), k * a.rounds.len() as u32)).collect::<Result<_, _>>()?;
-    Ok(Phases { stages, good, any: rules(a, None, 0)? })
+    let good = stages.iter().zip(1..).map(|(stage, k)| rules(text, Some(*stage), k * a.rounds.len() as u32)).collect::<Result<_, _>>()?;
+    Ok(Phases { stages, good, any: rules(text, None, 0)? })
 }
 
 /// Checks `machine`; `progress` is called after every first configuration.
@@ -216,7 +219,7 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
     options.validate()?;
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
-    let relating = phases(a)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
+    let relating = phases(&text)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
     let signals = Signals { late: None, ..monitor.signals };
     let batch = Batch { machine, text: &text, facts: &facts, options, budget: None, signals, depth: None, unfoldable: false };
     let mut sweep = Sweep::default();

@@ -30,7 +30,7 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
     let a = machine.algorithm();
     let facts = facts(a, options);
     let text = Interpreted::new(a.clone());
-    let rules = rules(text.text(), None, 0)?;
+    let rules = rules(&text, None, 0)?;
     let mut sifted = Sifted::default();
     let (sizes, mut all) = (options.sizes(machine, &facts, true)?, vec![]);
     for n in sizes.clone() {
@@ -44,7 +44,7 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
     for Case { size: Size { n, parameters, phases, fault, requests }, inputs } in all {
         let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, requests: &requests };
         let mut stepper = Stepper::new(set);
-        let mut judge = Judge::new(text.text());
+        let mut judge = Judge::new(&text);
         let reach = Reach {
             rounds: phases * a.rounds.len(),
             depth: None,

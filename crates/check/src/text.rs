@@ -8,10 +8,10 @@
 //! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no process is renamed.
 
 use crate::injected_bug::{Bug, injected};
-use heardof_core::ir::sorts::ordered;
-use heardof_core::ir::widths::counts_in_words;
-use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Function, Pat, Speaks, SpecKind};
+use crate::inline::inlined;
+use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
+use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Pattern, SystemOp, Ty, Typed, Variable};
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
 /// The facts.
@@ -39,76 +39,58 @@ pub struct Facts {
     pub asks: bool,
 }
 
-/// Functions without a text, by name: what they read is not known.
-struct Unread {
-    /// Of a process. What `halted` sees is the state, and `coordinator`, `faults` and `ready` are not asked in a round.
-    process: Option<String>,
-    /// Of the specification, parameters aside.
-    spec: Option<String>,
+/// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or `#[resilience]` is left out, because its
+/// arguments give it nothing to read.
+fn roots(typed: &Typed) -> impl Iterator<Item = &Function> {
+    let rounds = typed.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
+    let specs = typed.specs.iter().filter(|spec| spec.kind != SpecKind::Resilience || spec.function.body.is_ok());
+    let others = typed.halted.iter().chain(&typed.faults).filter(|function| function.body.is_ok());
+    std::iter::once(&typed.init).chain(rounds).chain(others).chain(specs.map(|spec| &spec.function))
 }
 
-impl Unread {
-    fn of(a: &Algorithm) -> Unread {
-        let native = |f: &&Function| f.body.is_err();
-        let rounds = a.rounds.iter().flat_map(|r| [(r, &r.send), (r, &r.update)]);
-        let round = rounds.filter(|(_, f)| native(f)).map(|(r, f)| format!("{} of {}", f.name, r.name)).next();
-        // A helper may be called from anywhere.
-        let helper = a.functions.iter().find(native).map(|f| f.name.clone());
-        let init = Some(&a.init).filter(native).map(|f| f.name.clone());
-        let specs = a.specs.iter().filter(|s| s.kind != SpecKind::Resilience).map(|s| &s.function);
-        let spec = specs.into_iter().find(native).map(|f| f.name.clone());
-        Unread { process: init.or(round).or(helper.clone()), spec: spec.or(helper) }
-    }
-    fn any(&self) -> Option<&String> {
-        self.process.as_ref().or(self.spec.as_ref())
-    }
-}
-
-/// Every node of every function but `coordinator`.
-fn nodes<'a>(a: &'a Algorithm, visit: &mut dyn FnMut(&'a Function, &'a Expr)) {
-    for f in a.all_functions().filter(|f| f.name != "coordinator" || !std::ptr::eq(*f, a.coordinator.as_ref().unwrap_or(&a.init))) {
-        if let Ok(body) = &f.body {
-            body.walk(&mut |e| visit(f, e));
-        }
-    }
-}
-
-fn calls(a: &Algorithm, names: &[&str]) -> bool {
-    let mut found = false;
-    nodes(a, &mut |_, e| found |= matches!(&e.node, ExprNode::Method(m, ..) if names.contains(&m.as_str())));
-    found
-}
-
-fn mentions(e: &Expr, var: &str) -> bool {
-    e.any(&|e| matches!(&e.node, ExprNode::Var(v) if v == var))
+fn holds_pid(sort: &Sort) -> bool {
+    sort.any(&|sort| *sort == Sort::Pid)
 }
 
 impl Facts {
-    /// The facts about `a`, whose sorts are inferred.
+    /// The facts about `a`. If its types do not fit, they allow no reduction.
     pub fn of(a: &Algorithm) -> Facts {
-        let unread = Unread::of(a);
-        let uses_coordinator = unread.any().is_some() || calls(a, &["coordinator", "is_coordinator"]);
-        let varies = match &a.coordinator {
-            None => true,
-            Some(f) => f.body.as_ref().map_or(true, |body| f.params.first().is_some_and(|phase| mentions(body, phase))),
+        let Ok(typed) = Typed::new(a) else {
+            return Facts::with(Effects::ALL, Some("the sorts of the algorithm could not be inferred".into()));
         };
-        let split = unread.spec.is_none() && (first_apart(a) || injected(Bug::FirstApart));
+        // Native code can only read what its arguments offer: a process sees no system, and a specification no context.
+        let is_spec = |f: &Function| typed.specs.iter().any(|spec| std::ptr::eq(&spec.function, f));
+        let out_of_reach = |f| if is_spec(f) { Effects::OWN_ID | Effects::REQUEST } else { Effects::PAST_KERNEL };
+        let effects: Effects = roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
+        let mut facts = Facts::with(effects, asymmetric(&typed));
+        let rotates = |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
+        // A counter in the state may grow in every round, and then there is no end of states.
+        facts.uses_round |= (facts.uses_coordinator && typed.coordinator.as_ref().is_none_or(rotates))
+            || a.state.any(&|sort| matches!(sort, Sort::Nat | Sort::Phase))
+            || counts_in_wide_integers(&typed);
+        let looking_back = roots(&typed).filter(|f| is_spec(f) && f.effects().contains(Effects::INITIAL_STATE));
+        let specs: Option<Vec<Expr>> = looking_back.map(|f| Some(inlined(&typed, f.body.as_ref().ok()?))).collect();
+        facts.split = specs.as_ref().is_some_and(|specs| specs.iter().all(first_apart) || injected(Bug::FirstApart));
+        facts.first_as_set = facts.split && !specs.iter().flatten().any(counts_first_states);
+        facts.leader_at_boundary = leader_at_boundary(&typed);
+        facts.names_parameters = names_parameters(&typed);
+        facts
+    }
+
+    /// What follows from the effects alone.
+    fn with(effects: Effects, asymmetric: Option<String>) -> Facts {
+        let uses_coordinator = effects.contains(Effects::COORDINATOR);
         Facts {
-            // A counter in the state may grow in every round, and then there is no end of states.
-            uses_round: unread.any().is_some()
-                || calls(a, &["round", "phase", "exists_phase", "forall_phase"])
-                || (uses_coordinator && varies)
-                || a.state.any(&|sort| matches!(sort, Sort::Nat | Sort::Phase))
-                || counts_in_words(a).unwrap_or(true),
+            uses_round: effects.intersects(Effects::ROUND | Effects::PHASE),
             uses_coordinator,
-            uses_kernel: unread.spec.is_some() || uses_kernel(a),
-            asymmetric: unread.any().map(|name| format!("`{name}` is native and may use process ids")).or_else(|| asymmetric(a)),
-            split,
-            first_as_set: split && a.specs.iter().all(|s| s.function.body.as_ref().is_ok_and(first_only_quantified)),
-            leader_at_boundary: leader_at_boundary(a),
-            uses_id: calls(a, &["id"]),
-            names_parameters: names_parameters(a),
-            asks: unread.process.is_some() || calls(a, &["request"]),
+            uses_kernel: effects.contains(Effects::PAST_KERNEL),
+            asymmetric,
+            split: false,
+            first_as_set: false,
+            leader_at_boundary: uses_coordinator,
+            uses_id: effects.contains(Effects::OWN_ID),
+            names_parameters: effects.contains(Effects::PARAMETERS),
+            asks: effects.contains(Effects::REQUEST),
         }
     }
 
@@ -152,9 +134,16 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     }
 }
 
-fn leader_at_boundary(a: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "coordinator");
-    let first = |rounds: &[String]| a.rounds.first().is_some_and(|r| rounds.contains(&r.name));
+/// Whether a process may count without a practical bound: it calculates in 32 bits or more.
+fn counts_in_wide_integers(typed: &Typed) -> bool {
+    let grows =
+        |e: &Expr| matches!(e.node, Node::Op(Op::Add | Op::Sub | Op::Mul, ..)) && matches!(e.ty, Ty::Word("u32" | "u64" | "i32" | "i64"));
+    let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
+    typed.reachable(steps.chain([&typed.init])).into_iter().any(|body| body.any(&grows))
+}
+
+fn leader_at_boundary(typed: &Typed) -> bool {
+    let first = |rounds: &[String]| typed.rounds.first().is_some_and(|r| rounds.contains(&r.name));
     let due = |kind: &SpecKind| match kind {
         SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Initial | SpecKind::Termination | SpecKind::Helper => true,
         SpecKind::Invariant(Boundary::Phase | Boundary::Always) => true,
@@ -162,153 +151,74 @@ fn leader_at_boundary(a: &Algorithm) -> bool {
         SpecKind::Progress { before, .. } => before.is_empty() || first(before),
         SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Resilience => false,
     };
-    let specs = a.specs.iter().filter(|s| due(&s.kind)).map(|s| &s.function);
-    specs.chain(&a.functions).any(|f| f.body.as_ref().is_ok_and(|b| b.any(&asks)))
+    typed.specs.iter().any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
 }
 
-fn uses_kernel(a: &Algorithm) -> bool {
-    let in_spec = |kind: &SpecKind, f: &Function| {
-        let Ok(body) = &f.body else { return false };
-        let predicate = matches!(kind, SpecKind::Safety | SpecKind::Liveness { .. });
-        let system = if predicate && f.params.len() == 1 { None } else { f.params.first() };
-        body.any(&|e| match &e.node {
-            ExprNode::Method(m, of, _) if m == "kernel" => !predicate || matches!(&of.node, ExprNode::Var(v) if Some(v) == system),
-            ExprNode::Method(m, ..) => m == "kernel_before",
-            _ => false,
-        })
-    };
-    let in_helper = a.functions.iter().any(|f| in_spec(&SpecKind::Helper, f));
-    in_helper || a.specs.iter().any(|s| in_spec(&s.kind, &s.function))
-}
-
-fn asymmetric(a: &Algorithm) -> Option<String> {
+fn asymmetric(typed: &Typed) -> Option<String> {
+    if let Some(root) = roots(typed).find(|f| f.effects().contains(Effects::NATIVE)) {
+        let round = typed.rounds.iter().find(|round| [&round.send, &round.update].into_iter().any(|f| std::ptr::eq(f, root)));
+        let name = match (typed.helpers.iter().find(|f| f.body.is_err()).filter(|_| root.body.is_ok()), round) {
+            (Some(helper), _) => helper.name.clone(),
+            (None, Some(round)) => format!("{} of {}", root.name, round.name),
+            (None, None) => root.name.clone(),
+        };
+        return Some(format!("`{name}` is native and may use process ids"));
+    }
     if injected(Bug::Renamed) {
         return None;
     }
-    let holds_pid = |sort: &Sort| sort.any(&|s| *s == Sort::Pid);
+    let a = &typed.source;
     let sorts = [("state", &a.state), ("input", &a.input), ("request", &a.request)];
     let sorts = sorts.into_iter().chain(a.rounds.iter().map(|r| (r.name.as_str(), &r.message)));
     if let Some((what, _)) = sorts.into_iter().find(|(_, s)| holds_pid(s)) {
         return Some(format!("process ids occur in the {what}"));
     }
-    for name in ["index", "successor", "rotate", "rotate_from"] {
-        if calls(a, &[name]) {
-            return Some(format!("`{name}` distinguishes processes"));
-        }
+    let mut numbering = vec![];
+    for body in typed.reachable(roots(typed)) {
+        body.walk(&mut |e| match e.node {
+            Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => numbering.push(op),
+            _ => {}
+        });
     }
-    match ordered(a) {
-        Ok(sorts) if sorts.iter().any(holds_pid) => Some("process ids are compared by order".into()),
-        Ok(_) => None,
-        Err(_) => Some("the sorts of the algorithm could not be inferred".into()),
+    match numbering.first() {
+        Some(op) => Some(format!("`{}` distinguishes processes", op.name())),
+        None => typed.ordered.iter().any(holds_pid).then(|| "process ids are compared by order".into()),
     }
 }
 
-/// Whether the text reads a parameter that holds a process id: `ctx.parameters()` other than by a field that holds none.
-fn names_parameters(a: &Algorithm) -> bool {
-    let holds_pid = |sort: &Sort| sort.any(&|s| *s == Sort::Pid);
-    if !holds_pid(&a.parameters) {
-        return false;
-    }
-    let harmless = |field: &String| match &a.parameters {
-        Sort::Struct(_, fields) => fields.iter().any(|(name, sort)| name == field && !holds_pid(sort)),
-        _ => false,
-    };
-    let is_parameters = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "parameters");
+/// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a field that holds none.
+fn names_parameters(typed: &Typed) -> bool {
+    let is_parameters = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::PARAMETERS));
+    let is_harmless = |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| !holds_pid(&sort));
     let (mut read, mut read_harmlessly) = (0, 0);
-    nodes(a, &mut |_, e| {
-        read += usize::from(is_parameters(e));
-        read_harmlessly += usize::from(matches!(&e.node, ExprNode::Field(of, field) if is_parameters(of) && harmless(field)));
-    });
-    read > read_harmlessly
-}
-
-/// Whether no formula relates the initial and the current state of the same process. A process whose initial state is read is then bound by
-/// a quantifier over the system and used for nothing else (as an index, in `i == j`, as an element of a set); and no system is passed on,
-/// for example to a helper, whose reads would have to be followed.
-fn first_apart(a: &Algorithm) -> bool {
-    let asks = |body: &Expr| body.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"));
-    let bodies = a.specs.iter().map(|s| &s.function).chain(&a.functions).filter_map(|f| f.body.as_ref().ok());
-    if !bodies.into_iter().any(asks) {
-        return true;
+    for body in typed.reachable(roots(typed)) {
+        body.walk(&mut |e| {
+            read += usize::from(is_parameters(e));
+            read_harmlessly += usize::from(matches!(&e.node, Node::Field(of, _) if is_parameters(of) && is_harmless(e)));
+        });
     }
-    let specs = a.specs.iter().filter_map(|s| Some((systems(s.speaks, &s.function.params), s.function.body.as_ref().ok()?)));
-    specs.into_iter().all(|(systems, body)| !gives_away(body, systems) && only_first(body, systems))
+    holds_pid(&typed.source.parameters) && read > read_harmlessly
 }
 
-/// Which parameters of a specification function are systems.
-fn systems(speaks: Speaks, params: &[String]) -> &[String] {
-    let count = match speaks {
-        Speaks::State | Speaks::StateHeard => 1,
-        Speaks::Step => 2,
-        Speaks::Heard | Speaks::HeardTwice | Speaks::Size => 0,
-    };
-    &params[..count.min(params.len())]
-}
-
-/// Whether a system is used other than by asking it something.
-fn gives_away(e: &Expr, systems: &[String]) -> bool {
-    let is_system = |e: &Expr| variable(e).is_some_and(|v| systems.iter().any(|s| s == v));
-    match &e.node {
-        ExprNode::Method(_, of, args) if is_system(of) => args.iter().any(|arg| gives_away(arg, systems)),
-        ExprNode::Index(of, at) if is_system(of) => gives_away(at, systems),
-        _ => is_system(e) || e.children().into_iter().any(|child| gives_away(child, systems)),
-    }
-}
-
-fn only_first(body: &Expr, systems: &[String]) -> bool {
-    let (mut firsts, mut apart) = (vec![], true);
-    // How often each name is bound, and how often of it by a quantifier over all processes.
-    let (mut bound, mut ranging) = (vec![], vec![]);
+/// Whether a formula does not relate the initial and the current state of a process: every process whose initial state it reads is
+/// bound by a quantifier over the system and used for nothing else, and no helper reads an initial state.
+fn first_apart(body: &Expr) -> bool {
+    let (mut firsts, mut ranging, mut mentioned, mut is_apart) = (vec![], vec![], vec![], true);
     body.walk(&mut |e| match &e.node {
-        ExprNode::Method(m, _, args) if m == "initially" => match args.first().and_then(variable) {
-            Some(v) => firsts.push(v),
-            None => apart = false,
-        },
-        ExprNode::Method(m, of, args) if ["forall", "exists", "forall_pairs", "count", "image", "join"].contains(&m.as_str()) => {
-            let of_system = variable(of).is_some_and(|v| systems.iter().any(|s| s == v));
-            if let (true, Some(Expr { node: ExprNode::Lambda(l), .. })) = (of_system, args.first()) {
-                l.params.iter().for_each(|(p, _)| names(p, &mut ranging));
-            }
+        Node::Builtin(Builtin::System(SystemOp::Initially), args) => firsts.push(args[1].variable()),
+        // The result of `set` contains the processes themselves.
+        Node::Builtin(op @ Builtin::System(_), args) if op.effects().contains(Effects::QUANTIFIES) && *op != SystemOp::Set.into() => {
+            let params = args.iter().filter_map(Expr::closure).flat_map(|closure| &closure.params);
+            ranging.extend(params.filter_map(|(pattern, _)| if let Pattern::Bind(variable) = pattern { Some(variable) } else { None }));
         }
-        ExprNode::Lambda(l) => l.params.iter().for_each(|(p, _)| names(p, &mut bound)),
-        ExprNode::Let(p, _) | ExprNode::LetCond(p, _) => names(p, &mut bound),
-        ExprNode::Match(_, arms) => arms.iter().for_each(|arm| names(&arm.pat, &mut bound)),
-        _ => {}
+        Node::Var(variable) => mentioned.push(Some(variable)),
+        node => is_apart &= !node.own_effects().contains(Effects::INITIAL_STATE),
     });
-    let mentions = |v: &str| {
-        let mut count = 0;
-        body.walk(&mut |e| count += usize::from(variable(e) == Some(v)));
-        count
-    };
-    let times = |names: &[&str], v: &str| names.iter().filter(|w| **w == v).count();
-    apart && firsts.iter().all(|v| mentions(v) == times(&firsts, v) && times(&ranging, v) == times(&bound, v))
+    let times = |list: &[Option<&Variable>], variable| list.iter().filter(|other| **other == Some(variable)).count();
+    is_apart && firsts.iter().all(|first| first.is_some_and(|v| ranging.contains(&v) && times(&mentioned, v) == times(&firsts, v)))
 }
 
-/// The names that a pattern binds.
-pub fn names<'a>(pat: &'a Pat, found: &mut Vec<&'a str>) {
-    match pat {
-        Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
-        Pat::Bind(name) => found.push(name),
-        Pat::At(name, pat) => {
-            found.push(name);
-            names(pat, found);
-        }
-        Pat::Tuple(pats) | Pat::Or(pats) => pats.iter().for_each(|pat| names(pat, found)),
-        Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, pat)| names(pat, found)),
-    }
-}
-
-fn variable(e: &Expr) -> Option<&str> {
-    match &e.node {
-        ExprNode::Var(v) => Some(v),
-        _ => None,
-    }
-}
-
-/// Whether `initially` occurs only under `exists`, `forall` and `forall_pairs`, for which multiplicity does not matter.
-fn first_only_quantified(body: &Expr) -> bool {
-    !body.any(&|e| {
-        let counted = matches!(&e.node, ExprNode::Method(m, ..) if ["count", "set", "image", "join"].contains(&m.as_str()));
-        counted && e.any(&|e| matches!(&e.node, ExprNode::Method(m, ..) if m == "initially"))
-    })
+/// Whether a formula reads initial states under a quantifier for which their multiplicity matters.
+fn counts_first_states(body: &Expr) -> bool {
+    body.any(&|e| e.node.own_effects().contains(Effects::COUNTS) && e.effects().contains(Effects::INITIAL_STATE))
 }

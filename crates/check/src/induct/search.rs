@@ -90,7 +90,7 @@ pub(super) fn search(
     let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, requests };
     let mut stepper = Stepper::new(set);
     stepper.signals = signals;
-    let mut judge = Judge::new(text.text());
+    let mut judge = Judge::new(text);
     judge.rows_are_new();
     if !facts.split {
         judge.firsts_vary();
@@ -114,7 +114,7 @@ pub(super) fn search(
         steps: judge.step_properties(task.k, true),
         words: vec![vec![]; task.n],
         good: States::new(stepper.width()),
-        rule: rules(text.text(), None, 0)?.swap_remove(task.k),
+        rule: rules(text, None, 0)?.swap_remove(task.k),
         stepper,
         judge,
         firsts,
@@ -224,8 +224,8 @@ impl Search<'_, '_> {
             for part in self.parts(spec) {
                 let name = &self.a.specs[spec].name;
                 let fits = match self.judge.parts[spec][part].reads {
-                    Reads::One(_) => self.judge.one(&mut self.stepper, spec, part, row, &self.firsts, p).map_err(stuck(name))?,
-                    Reads::Two(..) => self.judge.two(&mut self.stepper, spec, part, row, &self.firsts, p, p).map_err(stuck(name))?,
+                    Reads::One => self.judge.one(&mut self.stepper, spec, part, row, &self.firsts, p).map_err(stuck(name))?,
+                    Reads::Two => self.judge.two(&mut self.stepper, spec, part, row, &self.firsts, p, p).map_err(stuck(name))?,
                     _ => true,
                 };
                 if !fits {
@@ -247,10 +247,10 @@ impl Search<'_, '_> {
             let spec = self.now[at];
             for part in self.parts(spec) {
                 let fits = match self.judge.parts[spec][part].reads {
-                    Reads::Leader(_) => {
+                    Reads::Leader => {
                         self.judge.one(&mut self.stepper, spec, part, row, &self.firsts, p).map_err(stuck(&self.a.specs[spec].name))?
                     }
-                    Reads::Two(..) => {
+                    Reads::Two => {
                         let them = self.stepper.set.fault.byzantine;
                         let byzantine = |q: &usize| them >> q & 1 == 1;
                         let mut all = true;

@@ -161,10 +161,10 @@ mod tests {
             requests: &[],
         };
         let mut stepper = Stepper::new(set);
-        let rules = phases(a).expect("its predicates are over one round");
+        let rules = phases(&machine).expect("its predicates are over one round");
         let reach = Reach { rounds: 4, depth: None, states: 10_000, hurry: false, goals_only: false, budget: None };
         let inputs = [false, true, true].map(Datum::Bool);
-        let explored = explore(&mut stepper, &mut Judge::new(a), &rules.any, &inputs, reach);
+        let explored = explore(&mut stepper, &mut Judge::new(&machine), &rules.any, &inputs, reach);
         let explored = explored.expect("it ends").expect("the inputs are allowed");
         let open: Vec<usize> = (0..explored.states.len()).filter(|k| explored.states.row(*k)[3] == 0).collect();
         assert!(open.len() > 10);

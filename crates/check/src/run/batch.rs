@@ -154,10 +154,10 @@ impl Batch<'_> {
 
     pub(super) fn worker<'b>(&'b self, size: &'b Size, facts: &'b Facts) -> Result<Worker<'b>, CheckError> {
         let Size { n, parameters, phases: explored, fault, requests } = size;
-        let (machine, a) = (self.machine, self.text.text());
-        let mut stepper = Stepper::new(Setting { machine, text: self.text, facts, n: *n, parameters, phases: *explored, fault, requests });
+        let (machine, text) = (self.machine, self.text);
+        let mut stepper = Stepper::new(Setting { machine, text, facts, n: *n, parameters, phases: *explored, fault, requests });
         stepper.signals = self.signals;
-        Ok(Worker { stepper, judge: Judge::new(a), phases: phases(a)? })
+        Ok(Worker { stepper, judge: Judge::new(text), phases: phases(text)? })
     }
 
     /// One first configuration. States are visited in an order that depends on what the worker saw before; which run is shown must not:

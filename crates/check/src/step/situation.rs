@@ -242,8 +242,8 @@ mod tests {
         let mut stepper = Stepper::new(set);
         stepper.situations.limit = limit.unwrap_or(stepper.situations.limit);
         let reach = Reach { rounds: 2 * a.rounds.len(), depth: None, states: 10_000, hurry: false, goals_only: false, budget: None };
-        let rules = phases(a).expect("its predicates are over one round").any;
-        let explored = explore(&mut stepper, &mut Judge::new(a), &rules, &[Datum::Nat(0), Datum::Nat(1)], reach);
+        let rules = phases(machine).expect("its predicates are over one round").any;
+        let explored = explore(&mut stepper, &mut Judge::new(machine), &rules, &[Datum::Nat(0), Datum::Nat(1)], reach);
         explored.expect("it ends").expect("the inputs are allowed")
     }
 

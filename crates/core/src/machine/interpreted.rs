@@ -131,7 +131,7 @@ fn evaluate_with(
     let values = written.params[subjects.len()..].iter().zip(values).map(|(name, (_, value))| Ok((sort(resolution.bound(name))?, value)));
     let (subjects, variables) = typed.params.split_at(subjects.len());
     let values: Vec<_> = values.collect::<Result<_, Stuck>>()?;
-    Fragment::new(&program, speaks, subjects, variables, body).value(subject, &values, &sort(Some(&body.ty))?)
+    Fragment::new(&program, speaks, subjects, variables, body).value(&program, subject, &values, &sort(Some(&body.ty))?)
 }
 
 /// The Rust type of a value, with `_` where the value does not show it.

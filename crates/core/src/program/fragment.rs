@@ -14,48 +14,61 @@ use crate::{Datum, Pid};
 /// An expression of a [`Program`]'s specification, with its own free variables. **No stable API.**
 #[doc(hidden)]
 #[derive(Debug)]
-pub struct Fragment<'p> {
-    program: &'p Program,
+pub struct Fragment {
+    /// The number of the program that it was compiled for.
+    program: u64,
     routine: Routine,
     helpers: Vec<Routine>,
 }
 
-impl<'p> Fragment<'p> {
+impl Fragment {
     /// Compiles `body`. Its free variables are `subjects`, the parameters of a function that `speaks` of systems or heard-of sets, and `values`.
-    pub fn new(program: &'p Program, speaks: Speaks, subjects: &[Variable], values: &[Variable], body: &Expr) -> Self {
+    pub fn new(program: &Program, speaks: Speaks, subjects: &[Variable], values: &[Variable], body: &Expr) -> Self {
         let (mut resolver, _) = Resolver::new(&program.typed);
         let subjects = subjects.iter().zip(subjects_of(speaks).iter().cloned());
         let routine = resolver.routine(subjects.chain(values.iter().map(|variable| (variable, Param::Value))), Ok(body));
-        Fragment { program, routine, helpers: resolver.helpers }
+        Fragment { program: program.number, routine, helpers: resolver.helpers }
     }
 
     /// The value of a condition whose `values` are these processes.
     ///
     /// # Errors
     /// Where compiled code panics.
-    pub fn holds(&self, subject: Subject<'_>, processes: &[Pid]) -> Result<bool, Stuck> {
-        self.run(subject, |frame, routine| frame.decide(routine, processes.iter().map(|p| AnyValue::pid(*p))))
+    pub fn holds(&self, program: &Program, subject: Subject<'_>, processes: &[Pid]) -> Result<bool, Stuck> {
+        self.run(program, subject, |frame, routine| frame.decide(routine, processes.iter().map(|p| AnyValue::pid(*p))))
     }
 
     /// The value of an expression of type `Pid` without `values`.
     ///
     /// # Errors
     /// Where compiled code panics.
-    pub fn process(&self, subject: Subject<'_>) -> Result<Pid, Stuck> {
-        self.run(subject, |frame, routine| parts::pid(&frame.start(routine, [])?))
+    pub fn process(&self, program: &Program, subject: Subject<'_>) -> Result<Pid, Stuck> {
+        self.run(program, subject, |frame, routine| parts::pid(&frame.start(routine, [])?))
     }
 
     /// The value of an expression of the sort `result`, whose `values` are given with their sorts.
-    pub(crate) fn value(&self, subject: Subject<'_>, values: &[(crate::Sort, &Datum)], result: &crate::Sort) -> Result<Datum, Stuck> {
+    pub(crate) fn value(
+        &self,
+        program: &Program,
+        subject: Subject<'_>,
+        values: &[(crate::Sort, &Datum)],
+        result: &crate::Sort,
+    ) -> Result<Datum, Stuck> {
         let convert =
             |(sort, datum): &(_, &Datum)| Format::of(sort).value(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {sort}")));
         let values = values.iter().map(convert).collect::<Result<Vec<_>, _>>()?;
-        Ok(Format::of(result).datum(&self.run(subject, |frame, routine| frame.start(routine, values))?))
+        Ok(Format::of(result).datum(&self.run(program, subject, |frame, routine| frame.start(routine, values))?))
     }
 
-    fn run<T>(&self, subject: Subject<'_>, step: impl for<'a> FnOnce(&mut Frame<'a>, &'a Routine) -> Step<T>) -> Result<T, Stuck> {
-        self.program.with_subject(subject, &self.routine, |sight| {
-            Frame::run_with(self.program, &self.helpers, sight, |frame| step(frame, &self.routine))
+    fn run<T>(
+        &self,
+        program: &Program,
+        subject: Subject<'_>,
+        step: impl for<'a> FnOnce(&mut Frame<'a>, &'a Routine) -> Step<T>,
+    ) -> Result<T, Stuck> {
+        assert_eq!(self.program, program.number, "a fragment runs in the program that it was compiled for");
+        program.with_subject(subject, &self.routine, |sight| {
+            Frame::run_with(program, &self.helpers, sight, |frame| step(frame, &self.routine))
         })
     }
 }
