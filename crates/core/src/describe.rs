@@ -1,5 +1,7 @@
 //! From registered texts to one [`Algorithm`].
 
+mod names;
+
 use crate::datum::Sort;
 use crate::ir::sorts::SortError;
 use crate::ir::text::{TextError, parse_functions};
@@ -8,7 +10,7 @@ use crate::process::{Process, Round, Rounds, short_name};
 use crate::spec::{Spec, Specified};
 use crate::value::Value;
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub use crate::spec::Source;
@@ -321,8 +323,13 @@ pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
     let init = take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
     let (halted, coordinator, faults) = (take("halted"), take("coordinator"), take("faults"));
     let rounds = texts.rounds.into_iter().map(|r| round(&mut reader, r)).collect::<Result<Vec<_>, _>>()?;
-    for source in texts.sources {
-        let functions = reader.read(&source)?;
+    for (k, source) in texts.sources.iter().enumerate() {
+        let functions = reader.read(source)?;
+        // The methods of the problems come first. Compiled code would run an overriding function, and the prover would read the problem's.
+        let of_problem = texts.specs.iter().filter(|spec| spec.problem.is_some() && spec.problem.as_ref() == texts.problems.get(k));
+        if let Some(f) = functions.iter().find(|f| of_problem.clone().any(|spec| spec.name == f.name)) {
+            return Err(names::error(f, format!("`{}` overrides a marked function of the problem; delete it", f.name)));
+        }
         reader.add(functions)?;
     }
     let mut specs = vec![];
@@ -352,9 +359,15 @@ pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
         specs,
         problems: texts.problems,
     };
+    names::check(&algorithm)?;
     ir::sorts::infer(&mut algorithm).map_err(DescribeError::Sort)?;
     Ok(algorithm)
 }
+
+/// How many helpers and methods an algorithm may have.
+const MAX_FUNCTIONS: usize = 2000;
+/// How long a chain of calls among them may be. The tools follow calls by recursion.
+const MAX_CALL_DEPTH: usize = 64;
 
 struct TextReader {
     of: String,
@@ -382,6 +395,9 @@ impl TextReader {
     fn add(&mut self, functions: Vec<Function>) -> Result<(), DescribeError> {
         for f in functions {
             match self.functions.iter().find(|known| known.name == f.name) {
+                None if self.functions.len() == MAX_FUNCTIONS => {
+                    return Err(names::error(&f, format!("the algorithm has more than {MAX_FUNCTIONS} helpers; merge some of them")));
+                }
                 None => self.functions.push(f),
                 Some(known) if anywhere(known) == anywhere(&f) => {}
                 Some(known) => return Err(DescribeError::Ambiguous { function: f.name.clone(), first: place(known), second: place(&f) }),
@@ -421,25 +437,34 @@ fn callees<'a>(f: &Function, pool: &'a [Function]) -> Vec<&'a Function> {
 /// Refuses recursion: the interpreter would not return, and the logic has no meaning for it. The attributes see one item at a time and
 /// so only the recursion within it.
 fn no_cycles(pool: &[Function]) -> Result<(), DescribeError> {
-    /// Follows the calls of the last function of `path`; what is in `done` leads to no cycle.
-    fn follow<'a>(path: &mut Vec<&'a Function>, pool: &'a [Function], done: &mut BTreeSet<&'a str>) -> Result<(), DescribeError> {
-        let Some(last) = path.last() else { return Ok(()) };
-        for callee in callees(last, pool) {
-            if let Some(start) = path.iter().position(|f| f.name == callee.name) {
-                let functions = path[start..].iter().map(|f| f.name.clone()).collect();
-                return Err(DescribeError::Cycle { functions, at: place(callee) });
-            }
-            if !done.contains(callee.name.as_str()) {
-                path.push(callee);
-                follow(path, pool, done)?;
-                path.pop();
-            }
+    /// The length of the longest chain of calls from `f`, which the functions of `path` lead to. `done` has the lengths known so far.
+    fn follow<'a>(
+        f: &'a Function,
+        path: &mut Vec<&'a Function>,
+        pool: &'a [Function],
+        done: &mut BTreeMap<&'a str, usize>,
+    ) -> Result<usize, DescribeError> {
+        if let Some(start) = path.iter().position(|caller| caller.name == f.name) {
+            return Err(DescribeError::Cycle { functions: path[start..].iter().map(|f| f.name.clone()).collect(), at: place(f) });
         }
-        done.extend(path.last().map(|f| f.name.as_str()));
-        Ok(())
+        let known = done.get(f.name.as_str()).copied();
+        if path.len() + known.unwrap_or(1) > MAX_CALL_DEPTH {
+            return Err(names::error(f, format!("calls of helpers are nested more than {MAX_CALL_DEPTH} deep; merge some of them")));
+        }
+        if let Some(length) = known {
+            return Ok(length);
+        }
+        path.push(f);
+        let mut length = 1;
+        for callee in callees(f, pool) {
+            length = length.max(1 + follow(callee, path, pool, done)?);
+        }
+        path.pop();
+        done.insert(&f.name, length);
+        Ok(length)
     }
-    let mut done = BTreeSet::new();
-    pool.iter().try_for_each(|f| follow(&mut vec![f], pool, &mut done))
+    let mut done = BTreeMap::new();
+    pool.iter().try_for_each(|f| follow(f, &mut vec![], pool, &mut done).map(|_| ()))
 }
 
 fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, DescribeError> {

@@ -1,26 +1,56 @@
 //! What the attributes and derives write paths to. Not for use by hand; it changes without notice.
 
-use heardof_core::process::{Process, Round};
-use std::any::Any;
+pub mod methods;
+
+use heardof_core::{Mailbox, Round, RoundVisitor, Rounds};
+use std::any::{Any, TypeId};
 use std::fmt::Debug;
 use std::hash::Hasher;
 
 pub use ::std;
 pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
 pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
-pub use heardof_core::process::State;
+pub use heardof_core::process::{Faults, Process, Progress, State};
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Value};
 pub use heardof_core::{Datum, Map, Phase, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
 pub use heardof_macros::native;
 
-/// The specification functions of problems, then an algorithm's own.
-pub fn specs<P: Process>(problems: Vec<Vec<Spec<P>>>, own: Vec<Spec<P>>) -> Vec<Spec<P>> {
-    problems.into_iter().flatten().chain(own).collect()
+/// The specification functions of the listed problems, then those of their supertraits that are not listed, then an algorithm's own.
+/// `describe` refuses an algorithm that has any of the second kind.
+pub fn specs<P: Process>(listed: Vec<Vec<Spec<P>>>, required: Vec<Vec<Spec<P>>>, own: Vec<Spec<P>>) -> Vec<Spec<P>> {
+    let mut specs = concatenated(listed);
+    for spec in concatenated(required) {
+        if !specs.iter().any(|known| (known.problem, known.name, known.source.text) == (spec.problem, spec.name, spec.source.text)) {
+            specs.push(spec);
+        }
+    }
+    specs.extend(own);
+    specs
 }
 
-/// Accepts the name of a round of `P`: a mark that names another type is an error of rustc at that name.
-pub fn is_round<P: Process, R: Round<P>>() {}
+/// The lists as one.
+pub fn concatenated<T>(lists: impl IntoIterator<Item = Vec<T>>) -> Vec<T> {
+    lists.into_iter().flatten().collect()
+}
+
+/// The name under which a mark refers to the round `R`, whatever alias the mark uses. If that name does not single out `R` in the phase,
+/// the result is the whole path, which `describe` refuses.
+pub fn round_name<P: Process, R: Round<P>>() -> String {
+    struct Identity;
+    impl<P: Process> RoundVisitor<P> for Identity {
+        type Output = TypeId;
+        fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> TypeId {
+            TypeId::of::<R>()
+        }
+    }
+    let mut mailboxes = Default::default();
+    let rounds = P::Rounds::names().into_iter().enumerate();
+    let rounds: Vec<(&str, bool)> =
+        rounds.map(|(k, name)| (name, P::Rounds::visit(k, &mut mailboxes, Identity) == TypeId::of::<R>())).collect();
+    let name = rounds.iter().find(|(name, is_it)| *is_it && !rounds.contains(&(name, false)));
+    name.map_or(std::any::type_name::<R>(), |(name, _)| name).to_string()
+}
 
 /// Accepts one function twice, and no two functions: a call of a user's function that is named like one of the language is an error of
 /// rustc at the call.

@@ -12,6 +12,7 @@ mod k_set;
 mod last_voting;
 #[path = "pass/lattice.rs"]
 mod lattice;
+mod names;
 #[path = "pass/one_third_rule.rs"]
 mod one_third_rule;
 #[path = "pass/surface.rs"]

@@ -16,6 +16,7 @@
 
 pub mod data;
 pub mod derive;
+mod names;
 pub mod native;
 pub mod problem;
 pub mod process;
@@ -27,7 +28,7 @@ pub mod state;
 use heardof_syntax::Errors;
 use heardof_syntax::items::Read;
 use heardof_syntax::lower::Lowered;
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{Item, Path, PathArguments};
 
@@ -71,27 +72,8 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
     let source = quote!(::heardof::__private::Source { text: #text, helpers: ::heardof::__private::std::vec![#(#helpers),*] });
     let mut builtins: Vec<&(Path, String)> = functions.iter().flat_map(|f| &f.builtins).collect();
     builtins.dedup();
-    let checks: Vec<TokenStream> = builtins.into_iter().filter_map(|(path, name)| is_ours(path, name)).collect();
+    let checks: Vec<TokenStream> = builtins.into_iter().filter_map(|(path, name)| names::is_ours(path, name)).collect();
     if checks.is_empty() { source } else { quote!({ #(#checks)* #source }) }
-}
-
-/// A statement that has no effect and is an error of rustc, at the call, if `path` is a function of the user with the same name as one
-/// of the language: the text would say something else than the code. `each` is generic in a way that cannot be spelled out.
-fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
-    let span = path.segments.last()?.ident.span();
-    let owner: TokenStream = path.segments.pairs().take(path.segments.len() - 1).map(|pair| pair.to_token_stream()).collect();
-    let start = path.leading_colon;
-    let (written, ours) = match name {
-        "each" => return None,
-        "implies" | "Phase::new" => (quote!(#path), name.parse::<TokenStream>().ok()?),
-        "Set::new" | "Set::of" => (quote_spanned!(span=> #start #owner<()>::new), quote!(Set::<()>::new)),
-        "Map::new" | "Map::on" => (quote_spanned!(span=> #start #owner<(), ()>::new), quote!(Map::<(), ()>::new)),
-        function => {
-            let function = Ident::new(function, span);
-            (quote_spanned!(span=> #path::<()>), quote!(#function::<()>))
-        }
-    };
-    Some(quote_spanned!(span=> ::heardof::__private::same(::heardof::__private::#ours, #written);))
 }
 
 /// `a::Consensus` → `a::__HeardofProblemConsensus`
@@ -102,4 +84,9 @@ fn problem_marker(problem: &Path) -> Path {
         last.arguments = PathArguments::None;
     }
     marker
+}
+
+/// The hidden function of a problem that returns its specification functions and those of its supertraits.
+fn with_supertraits(problem: &Path) -> Option<proc_macro2::Ident> {
+    problem.segments.last().map(|last| format_ident!("__heardof_all_of_{}", last.ident))
 }

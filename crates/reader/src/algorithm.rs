@@ -1,11 +1,11 @@
 //! The items that make an algorithm: its state, its process, its rounds, its specification, and what these call.
 
 use crate::items::Content;
-use crate::names::{everything, item_of, last, name_of, path_of};
+use crate::names::{everything, item_of, last, last_name, name_of, path_of};
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, usual};
-use crate::world::{Found, Id, Space, World};
-use crate::{Read, members, typing};
+use crate::world::{Id, World};
+use crate::{Read, impls, members, typing};
 use heardof_core::Sort;
 use std::collections::BTreeSet;
 use syn::{ImplItem, ItemImpl, Path, Type};
@@ -15,6 +15,7 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     let modules = world.in_file(root);
     let before = world.errors();
     modules.iter().for_each(|m| world.check_imports(*m));
+    world.descendants(root).into_iter().for_each(|m| members::macros(world, m));
     if world.errors() > before || !modules.iter().all(|m| members::has_language(world, *m)) {
         return vec![];
     }
@@ -27,18 +28,38 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     let states: Vec<Option<Id>> = found.iter().map(|process| state_of(world, *process)).collect();
     // What `cli!` names may be in other files.
     for (state, _) in named.iter().filter(|(state, _)| !states.contains(&Some(*state))) {
-        found.extend(processes(state.0).into_iter().filter(|process| state_of(world, *process) == Some(*state)));
+        let before = found.len();
+        found.extend((0..world.len()).flat_map(processes).filter(|process| state_of(world, *process) == Some(*state)));
+        if found.len() == before {
+            let message = format!("`{}` has no `#[process]` that the tools can read", name_of(world, *state));
+            world.report(state.0, &world.entry(*state).name, message, "write `#[process] impl Process for` it, or remove it from `cli!`");
+        }
     }
     modules.iter().for_each(|m| members::check(world, *m));
     let definitions: Vec<Definition<'_, '_>> = found.iter().filter_map(|process| Definition::new(world, *process, &named)).collect();
     definitions.iter().for_each(typing::check);
     modules.iter().for_each(|m| typing::of_helpers(world, *m));
+    // Checking a module can cause further files to be read.
+    for module in (0..).take_while(|m| *m < world.len()).filter(|m| world.is_users(*m) && !modules.contains(m)) {
+        if world.module(module).items.has_language() {
+            world.check_imports(module);
+            members::macros(world, module);
+            members::check(world, module);
+            typing::of_helpers(world, module);
+        }
+    }
+    impls::check(world);
     if found.is_empty() && world.errors() == 0 {
         let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process for` it, its rounds, and a `#[spec]`";
         world.report_at(crate::Diagnostic { file: 0, ..crate::file::at(1, 1, "there is no algorithm in this file", help) });
     }
     twice(world, &found);
-    if world.errors() > 0 { vec![] } else { definitions.iter().filter_map(Definition::read).collect() }
+    let read: Vec<Read> = if world.errors() > 0 { vec![] } else { definitions.iter().filter_map(Definition::read).collect() };
+    // No algorithm is left out without a word.
+    if read.len() < found.len() && world.errors() == 0 {
+        world.report_at(crate::file::at(1, 1, "an algorithm of this file cannot be read", "compile the file as a crate to see why"));
+    }
+    read
 }
 
 /// Reports two algorithms of one name.
@@ -47,7 +68,7 @@ fn twice(world: &World<'_>, processes: &[Id]) {
     for process in processes {
         let entry = world.entry(*process);
         let Content::Process(item) = &entry.content else { continue };
-        let name = last(&item.item.self_ty);
+        let name = state_of(world, *process).map_or_else(|| last(&item.item.self_ty), |state| name_of(world, state));
         if !names.insert(name.clone()) {
             world.report(process.0, &item.item.self_ty, format!("two algorithms are called `{name}`"), "give one of them another name");
         }
@@ -57,17 +78,7 @@ fn twice(world: &World<'_>, processes: &[Id]) {
 /// The states and type arguments in `heardof::cli!(..)`.
 fn programs(world: &World<'_>, module: usize) -> Vec<(Id, Vec<Sort>)> {
     let scope = Scope { module, ..Scope::default() };
-    let one = |ty: &Type| {
-        let Type::Path(path) = ty else { return None };
-        match world.resolve(module, &path.path, Space::Type) {
-            Some(Found::Item(id)) => Some((id, world.given(id, &path.path, &scope)?)),
-            _ => {
-                world.missing(module, &path.path, &last(ty), &[]);
-                None
-            }
-        }
-    };
-    world.module(module).items.programs.iter().filter_map(one).collect()
+    world.module(module).items.programs.iter().filter_map(|ty| world.applied(ty, &scope)).collect()
 }
 
 fn state_of(world: &World<'_>, process: Id) -> Option<Id> {
@@ -88,11 +99,16 @@ impl<'w, 'l> Definition<'w, 'l> {
             let name = last(ty);
             match state {
                 Some(_) => world.report(process.0, ty, format!("`{name}` is not the state of a process"), "write `#[derive(State)]` on it"),
-                None => world.missing(process.0, path_of(ty)?, &name, &[]),
+                None => not_found(world, process.0, ty),
             }
             return None;
         };
-        let args = match named.iter().find(|(id, _)| *id == state) {
+        let mut instances = named.iter().filter(|(id, _)| *id == state);
+        let args = match instances.next() {
+            Some((_, args)) if instances.any(|(_, other)| other != args) => {
+                world.report(process.0, ty, format!("`cli!` names `{}` with different type arguments", last(ty)), "keep one of them");
+                return None;
+            }
             Some((_, args)) => args.clone(),
             None => usual(world, process.0, item)?,
         };
@@ -101,6 +117,14 @@ impl<'w, 'l> Definition<'w, 'l> {
         let (rounds, spec) = (rounds?, spec?);
         let problems = members::problems(world, spec, state)?;
         Some(Definition { world, process, state, args, rounds, spec, problems })
+    }
+}
+
+/// Reports a type that is no struct or enum of the user.
+fn not_found(world: &World<'_>, module: usize, ty: &Type) {
+    match path_of(ty) {
+        Some(path) => world.missing(module, path, &last(ty), &[]),
+        None => world.report(module, ty, "the tools cannot tell which type this is", "write the name of the struct"),
     }
 }
 
@@ -128,22 +152,26 @@ fn rounds(world: &World<'_>, module: usize, process: &ItemImpl, state: Id) -> Op
 /// The item below `#[round]` that makes this type a round of `state`.
 fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
     let Some(round) = item_of(world, module, ty) else {
-        world.missing(module, path_of(ty)?, &last(ty), &[]);
+        not_found(world, module, ty);
         return None;
     };
     let is_it = |m: usize, item: &ItemImpl, path: &Path| {
         item_of(world, m, &item.self_ty) == Some(round) && arguments(path).first().and_then(|p| item_of(world, m, p)) == Some(state)
     };
-    let found = everything(world).find(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Round(r) if is_it(*m, &r.item, &r.path)));
-    if found.is_some() {
-        return found;
-    }
+    let found: Vec<Id> = everything(world)
+        .filter(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Round(r) if is_it(*m, &r.item, &r.path)))
+        .collect();
     let (name, of) = (last(ty), name_of(world, state));
     let unread = everything(world).any(|(m, k)| match &world.entry((m, k)).content {
-        Content::Impl(item) => item.trait_.as_ref().is_some_and(|(path, _)| is_it(m, item, path)),
+        Content::Impl(item) => item.trait_.as_ref().is_some_and(|(path, _)| last_name(path) == "Round" && is_it(m, item, path)),
         _ => false,
     });
-    if unread {
+    if found.len() == 1 && !unread {
+        return found.first().copied();
+    } else if !found.is_empty() {
+        let help = "keep one `impl`; give each round a type of its own";
+        world.report(module, ty, format!("`Round<{of}>` is implemented twice for `{name}`"), help);
+    } else if unread {
         let help = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside the subset";
         world.report(module, ty, format!("the tools cannot read `impl Round<{of}> for {name}`"), help);
     } else {

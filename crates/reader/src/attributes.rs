@@ -2,39 +2,19 @@
 
 use heardof_syntax::Errors;
 use heardof_syntax::lower::builtins::nearest;
-use heardof_syntax::parse::attrs::is;
+use heardof_syntax::parse::attrs::{is, is_conditional, is_inert, is_mark};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Data, DeriveInput, Fields, ImplItem, Item, Macro, Meta, Path, Token, TraitItem};
+use syn::{Attribute, Data, DeriveInput, ImplItem, Item, Macro, Meta, Path, Token, TraitItem};
 
 /// Those that read an item.
 const READERS: [&str; 5] = ["process", "round", "spec", "problem", "pure"];
-/// Those of rustc that may stand on an item of an algorithm.
-const RUSTC: [&str; 22] = [
-    "doc",
-    "allow",
-    "warn",
-    "deny",
-    "forbid",
-    "expect",
-    "inline",
-    "must_use",
-    "deprecated",
-    "cfg",
-    "cfg_attr",
-    "cold",
-    "track_caller",
-    "derive",
-    "automatically_derived",
-    "non_exhaustive",
-    "repr",
-    "path",
-    "test",
-    "macro_use",
-    "macro_export",
-    "rustfmt",
-];
+/// Those of rustc that may stand on an item, besides the inert ones.
+const RUSTC: [&str; 6] = ["derive", "non_exhaustive", "repr", "path", "macro_use", "macro_export"];
+/// Those of rustc that may stand at the top of a file, besides the inert ones.
+const OF_FILES: [&str; 8] =
+    ["crate_name", "crate_type", "macro_use", "no_main", "no_std", "recursion_limit", "type_length_limit", "windows_subsystem"];
 /// The derives of rustc, and whether `Data` writes the same.
 const DERIVES: [(&str, bool); 9] = [
     ("Clone", true),
@@ -61,6 +41,8 @@ pub fn of(item: &mut Item) -> Option<&mut Vec<Attribute>> {
     Some(match item {
         Item::Const(item) => &mut item.attrs,
         Item::Enum(item) => &mut item.attrs,
+        Item::ExternCrate(item) => &mut item.attrs,
+        Item::ForeignMod(item) => &mut item.attrs,
         Item::Fn(item) => &mut item.attrs,
         Item::Impl(item) => &mut item.attrs,
         Item::Macro(item) => &mut item.attrs,
@@ -75,79 +57,108 @@ pub fn of(item: &mut Item) -> Option<&mut Vec<Attribute>> {
     })
 }
 
-/// Takes the first attribute that reads an item: its name and its arguments.
-pub fn take(attrs: &mut Vec<Attribute>) -> Option<(String, TokenStream)> {
-    let k = attrs.iter().position(|attr| READERS.iter().any(|reader| is(attr, reader)))?;
+/// Whether this is an attribute that reads an item.
+pub fn is_reader(attr: &Attribute) -> bool {
+    READERS.iter().any(|reader| is(attr, reader))
+}
+
+/// Takes the first attribute that reads an item: its path and its arguments.
+pub fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
+    let k = attrs.iter().position(is_reader)?;
     let attr = attrs.remove(k);
-    let name = attr.path().segments.last()?.ident.to_string();
+    let path = attr.path().clone();
     let args = match attr.meta {
         Meta::List(list) => list.tokens,
         Meta::NameValue(meta) => meta.value.into_token_stream(),
         Meta::Path(_) => TokenStream::new(),
     };
-    Some((name, args))
+    Some((path, args))
 }
 
-/// Whether an item is there in an ordinary build. Tests are not; of other conditions nothing is known.
-pub fn compiled(attrs: &[Attribute], errors: &mut Errors) -> bool {
-    for attr in attrs.iter().filter(|attr| attr.path().is_ident("cfg")) {
-        let condition = attr.meta.require_list().map(|list| list.tokens.to_string().replace(' ', "")).unwrap_or_default();
-        match condition.as_str() {
-            "test" => return false,
-            "not(test)" => {}
-            _ => {
-                let help = "delete it, or move the code that depends on it to a file that is compiled";
-                errors.add(attr, "only a build can evaluate this condition, and this file is read without a build", help);
-            }
+/// Whether an algorithm means the same with and without this attribute.
+pub fn is_harmless(attr: &Attribute) -> bool {
+    if attr.path().is_ident("derive") {
+        let is_ours =
+            |path: &Path| path.segments.last().is_some_and(|last| ["Data", "State", "Deref"].iter().any(|name| last.ident == name));
+        return attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).is_ok_and(|paths| !paths.iter().any(is_ours));
+    }
+    is_inert(attr) || ["non_exhaustive", "repr", "serde"].iter().chain(&OF_FILES).any(|name| attr.path().is_ident(name))
+}
+
+/// Whether this is an attribute of another crate, which may be a macro.
+fn is_foreign(attr: &Attribute) -> bool {
+    let segments = &attr.path().segments;
+    segments.len() > 1 && segments.first().is_some_and(|s| s.ident != "heardof") && !is_inert(attr)
+}
+
+fn rewrites(attr: &Attribute, errors: &mut Errors) {
+    errors.add(attr.path(), "the tools cannot tell how this attribute changes the item", "delete it, or compile the file as a crate");
+}
+
+/// Reports the attributes that are neither among `ours` nor rustc's. Marks are reported with the rest of the ordinary code.
+fn known(attrs: &[Attribute], ours: &[&str], otherwise: &str, errors: &mut Errors) {
+    for attr in attrs.iter().filter(|attr| !is_inert(attr) && !is_conditional(attr) && !is_foreign(attr) && !is_mark(attr)) {
+        let name = attr.path().segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
+        // Only macros have paths.
+        let is_named = attr.path().get_ident().is_some() || name == "native";
+        if !is_named || !ours.contains(&name.as_str()) && !RUSTC.contains(&name.as_str()) {
+            errors.add(attr.path(), format!("there is no attribute `{name}` here"), meant(&name, ours, otherwise));
         }
     }
-    true
 }
 
-/// Reports unknown attributes on the item and on its parts.
+/// Reports unknown attributes at the top of a file.
+pub fn of_file(attrs: &[Attribute], errors: &mut Errors) {
+    for attr in attrs.iter().filter(|attr| !is_inert(attr) && !OF_FILES.iter().any(|name| attr.path().is_ident(name))) {
+        rewrites(attr, errors);
+    }
+}
+
+/// Reports unknown attributes on an item that no attribute of the language reads, and on its functions.
 pub fn check(item: &Item, errors: &mut Errors) {
     let on_items = "the attributes are `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, `#[pure]` and `#[native(\"why\")]`";
     let items = [&READERS[..], &["native"]].concat();
-    let known = |attrs: &[Attribute], ours: &[&str], otherwise: &str, errors: &mut Errors| {
-        for attr in attrs {
-            let segments = &attr.path().segments;
-            let name = segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
-            let foreign = segments.len() > 1 && segments.first().is_some_and(|s| s.ident != "heardof");
-            if !foreign && !ours.contains(&name.as_str()) && !RUSTC.contains(&name.as_str()) {
-                errors.add(attr.path(), format!("there is no attribute `{name}` here"), meant(&name, ours, otherwise));
-            }
-        }
-    };
     match item {
         Item::Struct(item) => {
             let on_state = "a state may have `#[parameters(Q)]` and `#[requests(C)]`";
             known(&item.attrs, &[&items[..], &["parameters", "requests"]].concat(), on_state, errors);
-            let fields = match &item.fields {
-                Fields::Named(fields) => fields.named.iter().collect::<Vec<_>>(),
-                other => other.iter().collect(),
-            };
-            let on_fields = "a field may have `#[output]` or `#[ghost]`";
-            fields.iter().for_each(|f| known(&f.attrs, &["output", "ghost"], on_fields, errors));
-        }
-        Item::Enum(item) => {
-            known(&item.attrs, &items, on_items, errors);
-            item.variants.iter().for_each(|v| known(&v.attrs, &["default"], "delete it", errors));
         }
         Item::Impl(item) => {
             known(&item.attrs, &items, on_items, errors);
-            // Marks of a specification have errors of their own.
-            if item.trait_.is_some() {
-                let functions = item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.attrs) } else { None });
-                functions.for_each(|attrs| known(attrs, &["native"], "this item may have `#[native(\"why\")]`", errors));
-            }
+            let functions = item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.attrs) } else { None });
+            functions.for_each(|attrs| known(attrs, &["native"], "marks belong in the `#[spec]` block", errors));
         }
         Item::Trait(item) => {
             known(&item.attrs, &items, on_items, errors);
             let types = item.items.iter().filter_map(|part| if let TraitItem::Type(t) = part { Some(&t.attrs) } else { None });
             types.for_each(|attrs| known(attrs, &[], "delete it", errors));
         }
-        Item::Fn(item) => known(&item.attrs, &items, on_items, errors),
+        Item::Enum(syn::ItemEnum { attrs, .. }) | Item::Fn(syn::ItemFn { attrs, .. }) => known(attrs, &items, on_items, errors),
+        // These decide what the names in an algorithm mean.
+        Item::Mod(syn::ItemMod { attrs, .. }) | Item::Use(syn::ItemUse { attrs, .. }) | Item::Type(syn::ItemType { attrs, .. }) => {
+            known(attrs, &[], "delete it", errors);
+            attrs.iter().filter(|attr| is_foreign(attr) || is_mark(attr)).for_each(|attr| rewrites(attr, errors));
+        }
         _ => {}
+    }
+}
+
+/// Reports unknown attributes on the fields and variants of a type.
+pub fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) {
+    let of_state: &[&str] = if ours == Some(Ours::Data) { &[] } else { &["output", "ghost"] };
+    let mut fields = |fields: &syn::Fields, ours: &[&str]| {
+        for field in fields {
+            known(&field.attrs, ours, "a field of the state may have `#[output]` or `#[ghost]`", errors);
+            field.attrs.iter().filter(|attr| is_foreign(attr)).for_each(|attr| rewrites(attr, errors));
+        }
+    };
+    match &input.data {
+        Data::Struct(data) => fields(&data.fields, of_state),
+        Data::Enum(data) => {
+            data.variants.iter().for_each(|v| fields(&v.fields, &[]));
+            data.variants.iter().for_each(|v| known(&v.attrs, &["default"], "delete it", errors));
+        }
+        Data::Union(_) => {}
     }
 }
 
@@ -160,8 +171,13 @@ pub enum Ours {
     State,
 }
 
-/// Which of ours a type derives. Unknown derives, and those that `Data` writes too, are errors.
-pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<Ours> {
+/// Whether `Data` implements the standard trait of this name.
+pub fn is_derived(name: &str) -> bool {
+    DERIVES.contains(&(name, true))
+}
+
+/// Which of ours a type derives, and by which path. Unknown derives, and those that `Data` writes too, are errors.
+pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)> {
     let mut paths: Vec<Path> = vec![];
     for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("derive")) {
         match attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated) {
@@ -173,11 +189,14 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<Ours> {
     let has = |name: &str| paths.iter().any(|p| last(p) == name);
     let derived = [("State", Ours::State), ("Data", Ours::Data)].into_iter().find(|(name, _)| has(name));
     let known: Vec<&str> = ["Data", "State"].into_iter().chain(DERIVES.iter().map(|(name, _)| *name)).collect();
-    for path in paths.iter().filter(|path| path.segments.len() == 1) {
+    for path in &paths {
         let name = last(path);
         match (DERIVES.iter().find(|(n, _)| *n == name), derived) {
             (Some((_, true)), Some((ours, _))) => errors.add(path, format!("`{name}` is derived twice: `{ours}` has it"), "delete it"),
-            (None, _) if !known.contains(&name.as_str()) => {
+            (None, Some(_)) if name == "Deref" => {
+                errors.add(path, "`Deref` for a value is outside the subset", "delete it, and name the field")
+            }
+            (None, _) if path.segments.len() == 1 && !known.contains(&name.as_str()) => {
                 errors.add(
                     path,
                     format!("there is no derive `{name}`"),
@@ -190,12 +209,15 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<Ours> {
     if has("State") && has("Data") {
         errors.add(&input.ident, "`Data` and `State` on one type", "delete `Data`: `State` includes it");
     }
-    if !has("State") && matches!(input.data, Data::Struct(_)) {
+    if !has("State") {
         for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("parameters") || attr.path().is_ident("requests")) {
             errors.add(attr, "this belongs on the state of a process", "write `#[derive(State)]` above it");
         }
     }
-    derived.map(|(_, ours)| ours)
+    if derived.is_some() {
+        input.attrs.iter().filter(|attr| is_foreign(attr)).for_each(|attr| rewrites(attr, errors));
+    }
+    derived.and_then(|(name, ours)| Some((ours, paths.iter().find(|path| last(path) == name)?.clone())))
 }
 
 /// The types in `heardof::cli!(A<u64>, B);`.

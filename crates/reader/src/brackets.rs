@@ -17,6 +17,8 @@ struct Open {
     column: usize,
     /// Tokens since the last separator before it.
     tokens: usize,
+    /// Those of them that a comma does not end.
+    held: usize,
 }
 
 /// Looks at every bracket outside of comments and literals.
@@ -24,12 +26,18 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
     let mut scanner = Scanner { rest: text, line: 1, column: 1 };
     // `chain` counts the tokens of all open brackets, `tokens` those behind the last one.
     let (mut open, mut chain, mut tokens): (Vec<Open>, usize, usize) = (vec![], 0, 0);
-    while let Some(c) = scanner.token() {
+    // `<` and `|` since the last end of a statement. A comma does not end what they open: `A<B, A<B, ..`, `|a, b| |a, b| ..`.
+    let (mut held, mut is_after_block) = (0, false);
+    while let Some((c, word)) = scanner.token() {
+        // A block ends a statement, unless an operator, `else` or `as` continues it.
+        if std::mem::take(&mut is_after_block) && (matches!(c, '{' | '#') || !matches!(word, "" | "else" | "as")) {
+            (tokens, held) = (0, 0);
+        }
         let (line, column) = (scanner.line, scanner.column);
         match c {
             '(' | '[' | '{' => {
-                open.push(Open { bracket: c, line, column, tokens });
-                (chain, tokens) = (chain + tokens, 0);
+                open.push(Open { bracket: c, line, column, tokens, held });
+                (chain, tokens, held) = (chain + tokens, 0, 0);
                 if open.len() > MAX_DEPTH {
                     let help = "give an inner part a name with `let`, or put it into a `#[pure] fn`";
                     return Err(at(line, column, format!("brackets are nested more than {MAX_DEPTH} deep"), help));
@@ -38,7 +46,7 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
             ')' | ']' | '}' => match open.pop() {
                 Some(before) if closes(before.bracket) == c => {
                     chain -= before.tokens;
-                    tokens = if c == '}' { 0 } else { before.tokens + 1 };
+                    (tokens, held, is_after_block) = (before.tokens + 1, before.held, c == '}');
                 }
                 Some(before) => {
                     let message =
@@ -54,7 +62,9 @@ pub fn check(text: &str) -> Result<(), Diagnostic> {
                     return Err(at(line, column, format!("this `{c}` closes nothing"), "delete it, or add the opening bracket"));
                 }
             },
-            ';' | ',' => tokens = 0,
+            ';' => (tokens, held) = (0, 0),
+            ',' => tokens = held,
+            '<' | '|' => (tokens, held) = (tokens + 1, held + 1),
             _ => tokens += 1,
         }
         if chain + tokens > MAX_CHAIN {
@@ -87,7 +97,7 @@ struct Scanner<'a> {
     column: usize,
 }
 
-impl Scanner<'_> {
+impl<'a> Scanner<'a> {
     fn step(&mut self, bytes: usize) {
         let (passed, rest) = self.rest.split_at(bytes.min(self.rest.len()));
         for c in passed.chars() {
@@ -96,8 +106,8 @@ impl Scanner<'_> {
         self.rest = rest;
     }
 
-    /// The first character of the next token, which is not passed yet; words count as one token.
-    fn token(&mut self) -> Option<char> {
+    /// The first character of the next token, which is not passed yet; words count as one token. Also the word, if it is one.
+    fn token(&mut self) -> Option<(char, &'a str)> {
         loop {
             let c = self.rest.chars().next()?;
             let word = |text: &str| text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
@@ -109,10 +119,11 @@ impl Scanner<'_> {
             } else if c.is_alphanumeric() || c == '_' {
                 // All but its last character, which is passed with the token.
                 let last = self.rest[..word(self.rest)].chars().next_back().map_or(0, char::len_utf8);
-                self.step(word(self.rest) - last);
-                return self.rest.chars().next();
+                let whole = &self.rest[..word(self.rest)];
+                self.step(whole.len() - last);
+                return Some((self.rest.chars().next()?, whole));
             } else {
-                return Some(c);
+                return Some((c, ""));
             }
         }
     }

@@ -1,21 +1,34 @@
 //! The items of a module, each read by the attribute that stands above it.
 
-use crate::attributes;
+use crate::plain::Plain;
+use crate::{attributes, cfg};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Helper, Marked, Methods, Problem, Process, Pure, Round, Shape, Spec, State};
 use heardof_syntax::lower::Lowered;
+use heardof_syntax::mentions::{Mentions, Owner};
+use heardof_syntax::parse::attrs::NoCfg;
 use proc_macro2::{Ident, TokenStream};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
 use syn::ext::IdentExt;
-use syn::{Attribute, DeriveInput, Expr, Generics, Item, ItemImpl, ItemType, Lit, Meta, UseTree};
+use syn::visit::Visit;
+use syn::{
+    Attribute, DeriveInput, Expr, Fields, ForeignItem, Generics, Item, ItemImpl, ItemMacro, ItemType, Lit, Meta, Path, UseTree, Visibility,
+};
 
 /// An item with a name, or an `impl`.
 pub struct Entry {
     /// Its name; none for an `impl`.
     pub name: Option<Ident>,
+    /// Who sees the name.
+    pub visibility: Visibility,
     /// What it is.
     pub content: Content,
+    /// The attributes and derives on it that are taken for the language's.
+    pub attributes: Vec<Path>,
+    /// The names that its functions use.
+    pub mentions: Mentions,
 }
 
 /// What an item is to the language.
@@ -44,7 +57,9 @@ pub enum Content {
     Impl(ItemImpl),
     /// A name of the language.
     Word,
-    /// A constant, a static, or an item with an error.
+    /// A constant or a static.
+    Constant,
+    /// An item with an error.
     Other,
 }
 
@@ -54,6 +69,10 @@ pub struct Type {
     pub generics: Generics,
     /// What it derives.
     pub derived: Derived,
+    /// The names of its variants.
+    pub variants: Vec<String>,
+    /// Whether it is a tuple struct or a unit struct, whose name is also a value.
+    pub is_constructor: bool,
 }
 
 /// What a type derives of the language.
@@ -85,18 +104,35 @@ impl Type {
 pub struct Import {
     /// `a::b`; for a glob what stands before `*`.
     pub path: Vec<Ident>,
+    /// Whether the path begins with `::`.
+    pub is_absolute: bool,
     /// `c`; none for a glob.
     pub name: Option<Ident>,
+    /// Who sees what it imports.
+    pub visibility: Visibility,
 }
 
 /// `mod name;` or `mod name { .. }`
 pub struct Child {
     /// Its name.
     pub name: Ident,
-    /// Its items, if they are written here.
+    /// Who sees the name.
+    pub visibility: Visibility,
+    /// Its items, if they are written here and have not been read yet.
     pub items: Option<Vec<Item>>,
     /// `#[path = ".."]`
     pub path: Option<PathBuf>,
+}
+
+/// What declares a name in a module, by its number in [`Items`].
+#[derive(Clone, Copy)]
+pub enum Declared {
+    /// An item.
+    Entry(usize),
+    /// A module.
+    Child(usize),
+    /// A named import.
+    Import(usize),
 }
 
 /// What stands in a module.
@@ -111,7 +147,15 @@ pub struct Items {
     /// The algorithms in `heardof::cli!(..)`.
     pub programs: Vec<syn::Type>,
     /// Macros that may generate items. The reader does not expand them.
-    pub macros: Vec<String>,
+    pub macros: Vec<Path>,
+    /// The calls of `cli!` and `thread_local!`, which declare nothing that an algorithm could use.
+    pub known_macros: Vec<Path>,
+    /// What the ordinary Rust in it contains.
+    pub plain: Plain,
+    /// What declares each name.
+    pub names: BTreeMap<String, Vec<Declared>>,
+    /// The numbers of the glob imports.
+    pub globs: Vec<usize>,
 }
 
 impl Items {
@@ -119,85 +163,170 @@ impl Items {
     pub fn read(items: Vec<Item>, errors: &mut Errors) -> Items {
         let mut out = Items::default();
         for mut item in items {
-            if let Some(attrs) = attributes::of(&mut item) {
-                if !attributes::compiled(attrs, errors) {
-                    continue;
-                }
-                attrs.retain(|attr| !attr.path().is_ident("cfg"));
+            if attributes::of(&mut item).is_none_or(|attrs| cfg::configure(attrs, errors)) {
+                out.item(item, errors);
             }
-            out.item(item, errors);
         }
-        out
+        out.indexed()
+    }
+
+    /// The same with `names` and `globs`.
+    pub fn indexed(mut self) -> Items {
+        let entries = self.entries.iter().enumerate().filter_map(|(k, entry)| Some((entry.name.as_ref()?, Declared::Entry(k))));
+        let children = self.children.iter().enumerate().map(|(k, child)| (&child.name, Declared::Child(k)));
+        let imports = self.imports.iter().enumerate().filter_map(|(k, import)| Some((import.name.as_ref()?, Declared::Import(k))));
+        for (name, declared) in entries.chain(children).chain(imports).filter(|(name, _)| *name != "_") {
+            self.names.entry(name.unraw().to_string()).or_default().push(declared);
+        }
+        self.globs = (0..self.imports.len()).filter(|k| self.imports[*k].name.is_none()).collect();
+        self
+    }
+
+    /// The name that a declaration introduces.
+    pub fn ident(&self, declared: Declared) -> Option<&Ident> {
+        match declared {
+            Declared::Entry(k) => self.entries[k].name.as_ref(),
+            Declared::Child(k) => Some(&self.children[k].name),
+            Declared::Import(k) => self.imports[k].name.as_ref(),
+        }
+    }
+
+    /// Who sees it.
+    pub fn visibility(&self, declared: Declared) -> &Visibility {
+        match declared {
+            Declared::Entry(k) => &self.entries[k].visibility,
+            Declared::Child(k) => &self.children[k].visibility,
+            Declared::Import(k) => &self.imports[k].visibility,
+        }
+    }
+
+    /// Whether an item has an attribute or a derive of the language.
+    pub fn has_language(&self) -> bool {
+        self.entries.iter().any(|entry| !entry.attributes.is_empty())
+    }
+
+    /// Whether these items are a program, or declare the `name` that follows `crate::`.
+    pub fn may_be_root(&self, name: Option<&str>) -> bool {
+        let is_own = |declared: &Declared| !matches!(declared, Declared::Import(_));
+        let declares = |name: &str| self.names.get(name).is_some_and(|declarations| declarations.iter().any(is_own));
+        !self.programs.is_empty() || declares("main") || name.is_none_or(declares)
     }
 
     fn item(&mut self, mut item: Item, errors: &mut Errors) {
-        attributes::check(&item, errors);
-        if let Some((name, args)) = attributes::of(&mut item).and_then(attributes::take) {
-            let entry = marked(&name, &args, item, errors);
-            self.entries.push(Rc::new(entry));
-            return;
+        if let Some((attribute, args)) = attributes::of(&mut item).and_then(attributes::take) {
+            return self.marked(attribute, &args, item, errors);
         }
-        let (name, content) = match item {
-            Item::Use(item) => return imports(&item.tree, &mut vec![], &mut self.imports),
+        attributes::check(&item, errors);
+        if !matches!(item, Item::Mod(_)) {
+            self.plain.add(&item, errors);
+        }
+        let (name, visibility, content) = match item {
+            Item::Use(item) => {
+                let start = Import { path: vec![], is_absolute: item.leading_colon.is_some(), name: None, visibility: item.vis };
+                return imports(&item.tree, &start, &mut self.imports);
+            }
+            Item::ExternCrate(item) => {
+                let name = Some(item.rename.map_or_else(|| item.ident.clone(), |(_, name)| name));
+                let path = vec![if item.ident == "self" { Ident::new("crate", item.ident.span()) } else { item.ident }];
+                return self.imports.push(Import { path, is_absolute: true, name, visibility: item.vis });
+            }
             Item::Mod(item) => {
-                let path = item.attrs.iter().find_map(path_of);
-                return self.children.push(Child { name: item.ident, items: item.content.map(|(_, items)| items), path });
+                let (path, items) = (item.attrs.iter().find_map(path_of), item.content.map(|(_, items)| items));
+                return self.children.push(Child { name: item.ident, visibility: item.vis, items, path });
             }
-            Item::Macro(item) => {
-                let name = item.mac.path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
-                match item.ident {
-                    None if name == "cli" => self.programs.extend(attributes::programs(&item.mac, errors)),
-                    None => self.macros.push(name),
-                    Some(_) => {}
-                }
-                return;
+            Item::Macro(item) => return self.macro_item(item, errors),
+            Item::Struct(item) => return self.of_type(item.into(), errors),
+            Item::Enum(item) => return self.of_type(item.into(), errors),
+            Item::Union(item) => return self.of_type(item.into(), errors),
+            Item::ForeignMod(block) => return block.items.into_iter().for_each(|item| self.foreign_item(item, errors)),
+            Item::Type(item) => {
+                NoCfg(errors).visit_generics(&item.generics);
+                (Some(item.ident.clone()), item.vis.clone(), Content::Alias(item))
             }
-            Item::Struct(item) => (Some(item.ident.clone()), of_type(item.into(), errors)),
-            Item::Enum(item) => (Some(item.ident.clone()), of_type(item.into(), errors)),
-            Item::Union(item) => (Some(item.ident.clone()), of_type(item.into(), errors)),
-            Item::Type(item) => (Some(item.ident.clone()), Content::Alias(item)),
-            Item::Trait(item) => (Some(item.ident), Content::Trait),
-            Item::Fn(item) => (Some(item.sig.ident), Content::Function),
-            Item::Const(item) => (Some(item.ident), Content::Other),
-            Item::Static(item) => (Some(item.ident), Content::Other),
-            Item::Impl(item) => (None, Content::Impl(item)),
-            _ => return,
+            Item::Trait(item) => (Some(item.ident), item.vis, Content::Trait),
+            Item::Fn(item) => (Some(item.sig.ident), item.vis, Content::Function),
+            Item::Const(item) => (Some(item.ident), item.vis, Content::Constant),
+            Item::Static(item) => (Some(item.ident), item.vis, Content::Constant),
+            Item::Impl(item) => (None, Visibility::Inherited, Content::Impl(item)),
+            other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
         };
-        self.entries.push(Rc::new(Entry { name, content }));
+        self.entries.push(Rc::new(Entry::new(name, visibility, content)));
+    }
+
+    fn foreign_item(&mut self, item: ForeignItem, errors: &mut Errors) {
+        let entry = match item {
+            ForeignItem::Fn(item) => Entry::new(Some(item.sig.ident), item.vis, Content::Function),
+            ForeignItem::Static(item) => Entry::new(Some(item.ident), item.vis, Content::Constant),
+            other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
+        };
+        self.entries.push(Rc::new(entry));
+    }
+
+    fn macro_item(&mut self, item: ItemMacro, errors: &mut Errors) {
+        match item.mac.path.segments.last().map(|s| s.ident.to_string()).as_deref() {
+            _ if item.ident.is_some() => {}
+            Some("cli") => {
+                self.programs.extend(attributes::programs(&item.mac, errors));
+                self.known_macros.push(item.mac.path);
+            }
+            Some("thread_local") => self.known_macros.push(item.mac.path),
+            _ => self.macros.push(item.mac.path),
+        }
+    }
+
+    /// The item below an attribute of the language.
+    fn marked(&mut self, attribute: Path, args: &TokenStream, item: Item, errors: &mut Errors) {
+        let (name, visibility) = match &item {
+            Item::Fn(item) => (Some(item.sig.ident.clone()), item.vis.clone()),
+            Item::Trait(item) => (Some(item.ident.clone()), item.vis.clone()),
+            Item::Struct(item) => (Some(item.ident.clone()), item.vis.clone()),
+            Item::Enum(item) => (Some(item.ident.clone()), item.vis.clone()),
+            _ => (None, Visibility::Inherited),
+        };
+        let content = match attribute.segments.last().map(|s| s.ident.to_string()).as_deref() {
+            Some("process") => items::process(args, item, errors).map(Content::Process),
+            Some("round") => items::round(args, item, errors).map(Content::Round),
+            Some("spec") => items::spec(args, item, errors).map(Content::Spec),
+            Some("problem") => items::problem(args, item, errors).map(Content::Problem),
+            _ => items::pure(args, item, errors).map(|pure| match pure {
+                Pure::Helper(helper) => Content::Helper(*helper),
+                Pure::Methods(methods) => Content::Methods(methods),
+                Pure::Chain(item) => {
+                    self.plain.add(&Item::Impl(item.clone()), errors);
+                    Content::Impl(item)
+                }
+            }),
+        };
+        let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
+        self.entries.push(Rc::new(Entry { attributes: vec![attribute], ..entry }));
+    }
+
+    fn of_type(&mut self, mut input: DeriveInput, errors: &mut Errors) {
+        let ours = attributes::derived(&input, errors);
+        // The members of a type that is no value do not matter.
+        let mut ignored = Errors::default();
+        let of_members = if ours.is_some() { &mut *errors } else { &mut ignored };
+        cfg::configure_members(&mut input, of_members);
+        NoCfg(of_members).visit_generics(&input.generics);
+        attributes::of_members(&input, ours.as_ref().map(|(ours, _)| *ours), errors);
+        let derived = match ours {
+            Some((attributes::Ours::State, _)) => items::state(&input, errors).map(|state| Derived::State(Box::new(state))),
+            Some((attributes::Ours::Data, _)) => Shape::new(&input, errors).map(Derived::Data),
+            None => None,
+        };
+        let (variants, is_constructor) = match &input.data {
+            syn::Data::Enum(data) => (data.variants.iter().map(|v| v.ident.unraw().to_string()).collect(), false),
+            syn::Data::Struct(data) => (vec![], !matches!(data.fields, Fields::Named(_))),
+            syn::Data::Union(_) => (vec![], false),
+        };
+        let content =
+            Content::Type(Type { generics: input.generics, derived: derived.unwrap_or(Derived::Nothing), variants, is_constructor });
+        let attributes = ours.into_iter().map(|(_, path)| path).collect();
+        self.entries.push(Rc::new(Entry { attributes, ..Entry::new(Some(input.ident), input.vis, content) }));
     }
 }
 
-/// The item below an attribute of the language.
-fn marked(attribute: &str, args: &TokenStream, item: Item, errors: &mut Errors) -> Entry {
-    let name = match &item {
-        Item::Fn(item) => Some(item.sig.ident.clone()),
-        Item::Trait(item) => Some(item.ident.clone()),
-        Item::Struct(item) => Some(item.ident.clone()),
-        Item::Enum(item) => Some(item.ident.clone()),
-        _ => None,
-    };
-    let content = match attribute {
-        "process" => items::process(args, item, errors).map(Content::Process),
-        "round" => items::round(args, item, errors).map(Content::Round),
-        "spec" => items::spec(args, item, errors).map(Content::Spec),
-        "problem" => items::problem(args, item, errors).map(Content::Problem),
-        _ => items::pure(args, item, errors).map(|pure| match pure {
-            Pure::Helper(helper) => Content::Helper(*helper),
-            Pure::Methods(methods) => Content::Methods(methods),
-            Pure::Chain(_) => Content::Other,
-        }),
-    };
-    Entry { name, content: content.unwrap_or(Content::Other) }
-}
-
-fn of_type(input: DeriveInput, errors: &mut Errors) -> Content {
-    let derived = match attributes::derived(&input, errors) {
-        Some(attributes::Ours::State) => items::state(&input, errors).map(|state| Derived::State(Box::new(state))),
-        Some(attributes::Ours::Data) => Shape::new(&input, errors).map(Derived::Data),
-        None => None,
-    };
-    Content::Type(Type { generics: input.generics, derived: derived.unwrap_or(Derived::Nothing) })
-}
+const UNKNOWN_ITEM: &str = "the tools cannot read this kind of item";
 
 fn path_of(attr: &Attribute) -> Option<PathBuf> {
     match &attr.meta {
@@ -209,41 +338,61 @@ fn path_of(attr: &Attribute) -> Option<PathBuf> {
     }
 }
 
-fn imports(tree: &UseTree, path: &mut Vec<Ident>, out: &mut Vec<Import>) {
-    let with = |path: &[Ident], last: &Ident| path.iter().chain([last]).cloned().collect::<Vec<_>>();
+/// Adds the imports of a tree. `outer` has the path in front of it.
+fn imports(tree: &UseTree, outer: &Import, out: &mut Vec<Import>) {
+    // `use a::{self, b};` imports `a`.
+    let with = |last: Option<&Ident>, name: Option<&Ident>| Import {
+        path: outer.path.iter().chain(last.filter(|last| *last != "self" || outer.path.is_empty())).cloned().collect(),
+        is_absolute: outer.is_absolute,
+        name: name.cloned(),
+        visibility: outer.visibility.clone(),
+    };
     match tree {
-        UseTree::Path(tree) => {
-            path.push(tree.ident.clone());
-            imports(&tree.tree, path, out);
-            path.pop();
+        UseTree::Path(tree) => imports(&tree.tree, &with(Some(&tree.ident), None), out),
+        UseTree::Name(name) if name.ident == "self" => out.push(with(None, outer.path.last())),
+        UseTree::Name(name) => out.push(with(Some(&name.ident), Some(&name.ident))),
+        UseTree::Rename(name) => out.push(with(Some(&name.ident), Some(&name.rename))),
+        UseTree::Glob(_) => out.push(with(None, None)),
+        UseTree::Group(group) => group.items.iter().for_each(|tree| imports(tree, outer, out)),
+    }
+}
+
+impl Content {
+    /// The texts of its functions.
+    pub fn functions(&self) -> Vec<&Lowered> {
+        fn marked(marked: &[Marked]) -> impl Iterator<Item = &Lowered> {
+            marked.iter().map(|m| &m.text)
         }
-        // `use a::{self, b};`
-        UseTree::Name(name) if name.ident == "self" => out.push(Import { name: path.last().cloned(), path: path.clone() }),
-        UseTree::Name(name) => out.push(Import { path: with(path, &name.ident), name: Some(name.ident.clone()) }),
-        UseTree::Rename(name) => out.push(Import { path: with(path, &name.ident), name: Some(name.rename.clone()) }),
-        UseTree::Glob(_) => out.push(Import { path: path.clone(), name: None }),
-        UseTree::Group(group) => group.items.iter().for_each(|tree| imports(tree, path, out)),
+        match self {
+            Content::Problem(p) => marked(&p.marked).collect(),
+            Content::Helper(h) => vec![&h.function],
+            Content::Process(Process { functions, .. })
+            | Content::Round(Round { functions, .. })
+            | Content::Methods(Methods { functions, .. }) => functions.iter().collect(),
+            Content::Spec(s) => marked(&s.marked).chain(&s.helpers).collect(),
+            _ => vec![],
+        }
     }
 }
 
 impl Entry {
-    /// How many errors there are in its functions.
-    pub fn errors(&self) -> usize {
-        let sum = |functions: &[Lowered]| functions.iter().map(|f| f.errors).sum();
-        let marked = |marked: &[Marked]| marked.iter().map(|m| m.text.errors).sum::<usize>();
-        match &self.content {
-            Content::Problem(p) => marked(&p.marked),
-            Content::Helper(h) => h.function.errors,
-            Content::Process(p) => sum(&p.functions),
-            Content::Round(r) => sum(&r.functions),
-            Content::Methods(m) => sum(&m.functions),
-            Content::Spec(s) => marked(&s.marked) + sum(&s.helpers),
-            _ => 0,
-        }
+    /// An entry without attributes of the language.
+    pub fn new(name: Option<Ident>, visibility: Visibility, content: Content) -> Entry {
+        let owner = match &content {
+            Content::Problem(problem) => Some(Owner::Trait(&problem.item)),
+            Content::Helper(helper) => Some(Owner::Function(&helper.item)),
+            Content::Process(Process { item, .. })
+            | Content::Round(Round { item, .. })
+            | Content::Methods(Methods { item, .. })
+            | Content::Spec(Spec { item, .. }) => Some(Owner::Impl(item)),
+            _ => None,
+        };
+        let mentions = owner.map(|owner| Mentions::of(owner, content.functions())).unwrap_or_default();
+        Entry { name, visibility, content, attributes: vec![], mentions }
     }
 
-    /// Whether it is called so.
-    pub fn is_called(&self, name: &str) -> bool {
-        self.name.as_ref().is_some_and(|n| n.unraw() == name)
+    /// How many errors there are in its functions.
+    pub fn errors(&self) -> usize {
+        self.content.functions().iter().map(|f| f.errors).sum()
     }
 }

@@ -1,9 +1,13 @@
 //! Reads the file of an algorithm without a compiler: `paxos.rs` becomes the [`Algorithm`] that `describe` gives for the compiled text.
 //!
-//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes there: which item a name means (`names`),
+//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes there: which code is compiled (`cfg`,
+//! `modules`), which item a name means (`resolve`),
 //! which sort a type is (`types`, `view`), which items make an algorithm (`algorithm`, `texts`), and what is wrong with names, members,
 //! attributes, derives (`members`) and types (`heads`, `typing`). All errors of a file are reported at once, each with its place and a way out. Ownership is
 //! left to rustc: a file that is read may still be refused there.
+//!
+//! Code that could change the meaning of an algorithm, and that is not understood, is an error: a name that does not mean what its spelling
+//! says (`spelling`), and hand-written `impl`s, traits and macros (`plain`, `impls`).
 //!
 //! Worked example. Of a file with `use heardof::prelude::*;`, a `#[derive(State)] pub struct Flood<V>`, its `#[process]`, a `#[round]` and a
 //! `#[spec]`, [`read`] returns one algorithm called `flood`, with `V` as `u64`, or as the type in `heardof::cli!(Flood<bool>);`. What the file
@@ -12,14 +16,21 @@
 #![forbid(unsafe_code)]
 
 mod algorithm;
+mod ascriptions;
 mod attributes;
 mod brackets;
+mod cfg;
 mod diagnostic;
 mod file;
 mod heads;
+mod impls;
 mod items;
 mod members;
+mod modules;
 mod names;
+mod plain;
+mod resolve;
+mod spelling;
 mod texts;
 mod types;
 mod typing;

@@ -2,13 +2,14 @@
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, helper, item_at, item_of, last, name_of};
+use crate::names::{everything, helper, item_at, item_of, last, last_name, name_of, owner};
+use crate::spelling;
 use crate::types::Scope;
 use crate::view::{Definition, promised};
 use crate::world::{Found, Id, Space, WORDS, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
-use heardof_syntax::items::{Process, Round, Spec, bounds};
+use heardof_syntax::items::{Process, Round, Spec, bounds, supertraits};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::nearest;
 use std::collections::BTreeSet;
@@ -64,18 +65,8 @@ pub fn has_language(world: &World<'_>, module: usize) -> bool {
 /// Looks at every item of a module.
 pub fn check(world: &World<'_>, module: usize) {
     let here = world.module(module);
-    for child in &here.items.children {
-        world.child(module, &child.name.unraw().to_string());
-    }
-    let mut seen = BTreeSet::new();
     for entry in &here.items.entries {
-        let Entry { name, content } = &**entry;
-        if let Some(ident) = name
-            && !matches!(content, Content::Other)
-            && !seen.insert((ident.unraw().to_string(), matches!(content, Content::Helper(_) | Content::Function)))
-        {
-            world.report(module, ident, format!("`{ident}` appears twice"), "give one of the two another name");
-        }
+        let content = &entry.content;
         match content {
             Content::Type(item) => {
                 let mut scope = itself(world, module, &item.generics, false);
@@ -118,7 +109,21 @@ pub fn check(world: &World<'_>, module: usize) {
             Content::Problem(p) => calls(world, module, p.marked.iter().map(|m| &m.text)),
             _ => {}
         }
+        spelling::check(world, module, entry);
     }
+}
+
+/// Reports the macros in item position, unless they are those that the reader knows.
+pub fn macros(world: &World<'_>, module: usize) {
+    let here = world.module(module);
+    let is_redefined = |name: &str| (0..world.len()).any(|m| world.module(m).items.plain.macros.iter().any(|(own, _)| own.unraw() == name));
+    let is_known = |call: &&Path| match world.resolve(module, call, Space::Attribute) {
+        Some(Found::Word(name)) => name == last_name(call) && (call.segments.len() > 1 || !is_redefined(name)),
+        Some(_) => false,
+        None => !is_redefined(&last_name(call)),
+    };
+    let unknown = here.items.known_macros.iter().filter(|call| !is_known(call));
+    here.items.macros.iter().chain(unknown).for_each(|call| world.unexpanded(module, call));
 }
 
 /// A scope in which type parameters stand for themselves. Unknown bounds are reported; with `values` also parameters that are no values.
@@ -151,9 +156,9 @@ fn of_trait(world: &World<'_>, module: usize, path: &Path) {
     let name = path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let is_trait = match world.resolve(module, path, Space::Type) {
         Some(Found::Item((m, k))) => matches!(world.entry((m, k)).content, Content::Problem(_) | Content::Trait | Content::Other),
-        Some(Found::Word) => TRAITS.contains(&name.as_str()),
-        Some(Found::Foreign) => true,
-        Some(Found::Module(_)) => false,
+        Some(Found::Word(word)) => TRAITS.contains(&word),
+        Some(Found::Foreign | Found::Standard(_)) => true,
+        Some(Found::Module(_) | Found::Variant(..) | Found::Associated) => false,
         None => return world.missing(module, path, &name, &[]),
     };
     if !is_trait {
@@ -182,7 +187,8 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
     let written = |needed: &&String| names.iter().any(|n| n.unraw() == needed.as_str());
     let mut missing: Vec<&String> = members.needed.iter().filter(|needed| !written(needed)).collect();
     for ident in &names {
-        let name = ident.unraw().to_string();
+        // The reader finds the members of the language's traits by their plain names.
+        let name = if members.optional.is_empty() { ident.unraw().to_string() } else { ident.to_string() };
         if !known.contains(&name.as_str()) {
             let absent: Vec<&str> = missing.iter().map(|m| m.as_str()).collect();
             let help =
@@ -211,7 +217,7 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
 fn repeated<'a>(world: &World<'_>, module: usize, names: impl IntoIterator<Item = &'a Ident>) {
     let mut seen = BTreeSet::new();
     for ident in names {
-        if !seen.insert(ident.to_string()) {
+        if !seen.insert(ident.unraw().to_string()) {
             world.report(module, ident, format!("`{ident}` appears twice"), "delete one of the two, or give it another name");
         }
     }
@@ -222,20 +228,9 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
     // In a function with errors it is not known what is called.
     for function in functions.into_iter().filter(|f| f.errors == 0) {
         for (path, name) in &function.builtins {
-            let owner = name.split("::").next().unwrap_or(name);
-            let space = if owner == name { Space::Value } else { Space::Type };
-            match world.resolve(module, path, space) {
-                Some(Found::Word | Found::Foreign) => {}
-                None => world.report(
-                    module,
-                    path,
-                    format!("`{name}` is not in scope"),
-                    "write `use heardof::prelude::*;` at the top of the module",
-                ),
-                Some(_) => {
-                    let message = format!("`{owner}` is a function of yours and also a name of the language");
-                    world.report(module, path, message, "give yours another name: the tools cannot distinguish them");
-                }
+            match owner(path).filter(|_| name.contains("::")) {
+                Some(owner) => spelling::of_language(world, module, &owner, Space::Type),
+                None => spelling::of_language(world, module, path, Space::Value),
             }
         }
         for hidden in &function.helpers {
@@ -243,7 +238,16 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
             let name = path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
             match found {
                 Some(Found::Item((m, k))) => {
-                    if !matches!(world.entry((m, k)).content, Content::Helper(_) | Content::Other) {
+                    let declared = name_of(world, (m, k));
+                    if declared != name {
+                        let help = format!("import it without `as`, or write the path to `{declared}`");
+                        world.report(
+                            module,
+                            &path,
+                            format!("`{name}` is another name for `{declared}`, which the tools cannot follow"),
+                            help,
+                        );
+                    } else if !matches!(world.entry((m, k)).content, Content::Helper(_) | Content::Other) {
                         let help = format!("write `#[pure]` above `fn {name}`");
                         world.report(module, &path, format!("the tools cannot read `{name}`"), help);
                     }
@@ -271,7 +275,11 @@ pub fn round_of(definition: &Definition<'_, '_>, path: &Path) {
         _ => None,
     });
     let (items, names): (Vec<Option<Id>>, Vec<String>) = types.unzip();
-    if !items.contains(&item_at(world, module, path)) {
+    let named = item_at(world, module, path);
+    if named.is_some_and(|round| items.iter().flatten().any(|other| *other != round && name_of(world, *other) == name_of(world, round))) {
+        let message = format!("two different rounds are called `{}`", last_name(path));
+        world.report(module, path, message, "give one of them another name");
+    } else if !items.contains(&named) {
         let name = path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
         let known: Vec<&str> = names.iter().map(String::as_str).collect();
         let help = meant(&name, &known, &format!("the rounds are {}", names.join(", ")));
@@ -312,8 +320,12 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
         let is_it = |m: usize, item: &ItemImpl, of: &Path| {
             world.resolve(m, of, Space::Type) == Some(Found::Item(problem)) && item_of(world, m, &item.self_ty) == Some(state)
         };
-        let methods = everything(world)
-            .find(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Methods(item) if is_it(*m, &item.item, &item.problem)));
+        let mut all = everything(world)
+            .filter(|(m, k)| matches!(&world.entry((*m, *k)).content, Content::Methods(item) if is_it(*m, &item.item, &item.problem)));
+        let methods = all.next();
+        if all.next().is_some() {
+            world.report(spec.0, path, format!("`{}` is implemented twice for this state", last_name(path)), "keep one `impl`");
+        }
         if methods.is_none() {
             let (name, of) = (name_of(world, problem), name_of(world, state));
             let help = format!("write `#[pure] impl {name} for {of} {{ .. }}`");
@@ -323,5 +335,36 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
     };
     // All of them are looked at, so that all errors are reported.
     let found: Vec<Option<(Id, Id)>> = block.problems.iter().map(one).collect();
-    found.into_iter().collect()
+    let found: Vec<(Id, Id)> = found.into_iter().collect::<Option<_>>()?;
+    for (path, (problem, _)) in block.problems.iter().zip(&found) {
+        for missing in inherited(world, *problem).into_iter().filter(|id| found.iter().all(|(listed, _)| listed != id)) {
+            let (name, missing) = (last_name(path), name_of(world, missing));
+            let message = format!("the problem `{missing}` is a supertrait of `{name}`, and is not listed");
+            world.report(spec.0, path, message, format!("write `#[spec({missing}, {name})]`"));
+        }
+    }
+    Some(found)
+}
+
+/// The problems among the supertraits of a trait, at any depth.
+fn inherited(world: &World<'_>, problem: Id) -> Vec<Id> {
+    let (mut pending, mut seen) = (vec![problem], BTreeSet::new());
+    while let Some(id) = pending.pop() {
+        let (entry, here) = (world.entry(id), world.module(id.0));
+        let declared = match &entry.content {
+            Content::Problem(problem) => vec![&problem.item],
+            _ => here.items.plain.traits.iter().filter(|item| Some(&item.ident) == entry.name.as_ref()).collect(),
+        };
+        for path in declared.into_iter().flat_map(supertraits) {
+            match world.resolve(id.0, path, Space::Type) {
+                Some(Found::Item(supertrait)) => pending.extend(seen.insert(supertrait).then_some(supertrait)),
+                Some(Found::Foreign) => {
+                    let message = format!("the tools cannot tell whether `{}` is a problem with properties of its own", last_name(path));
+                    world.report(id.0, path, message, "delete the supertrait, or compile the file as a crate");
+                }
+                _ => {}
+            }
+        }
+    }
+    seen.into_iter().filter(|id| matches!(world.entry(*id).content, Content::Problem(_))).collect()
 }

@@ -1,117 +1,25 @@
-//! Which item a name means: the module's own items, what it imports by name, what it imports by a glob, in this order.
-//!
-//! Worked example: with `use heardof::prelude::*;` and an own `pub struct Set;`, `Set` is the own struct, and `Map` is the language's.
+//! Small questions about names, paths and items.
 
-use crate::items::{Content, Import};
-use crate::world::{Found, HEARDOF, Id, Space, World};
-use heardof_syntax::lower::builtins;
-use proc_macro2::Ident;
+use crate::items::Content;
+use crate::types::MAX_NESTING;
+use crate::world::{Found, Id, Space, World};
 use syn::ext::IdentExt;
 use syn::{Path, Type};
 
-/// Whether an item has a name in this space.
-fn is_in(content: &Content, name: &str, space: Space) -> bool {
-    match (content, space) {
-        (Content::Word, Space::Type) => name.starts_with(char::is_uppercase) && name != "Data",
-        (Content::Word, Space::Value) => builtins::function(name).is_some(),
-        (Content::Word, Space::Attribute) => matches!(name, "Data" | "State") || builtins::function(name).is_none(),
-        (Content::Type(_) | Content::Alias(_) | Content::Problem(_) | Content::Trait, Space::Type) => true,
-        (Content::Helper(_) | Content::Function | Content::Type(_), Space::Value) => true,
-        (Content::Other, _) => space != Space::Attribute,
-        _ => false,
-    }
+/// The last name of a path.
+pub fn last_name(path: &Path) -> String {
+    path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default()
 }
 
-impl World<'_> {
-    /// What `name` means in a module.
-    pub fn find(&self, module: usize, name: &str, space: Space) -> Option<Found> {
-        let asked = (module, space, name.to_string());
-        if let Some(known) = self.meanings.borrow().get(&asked) {
-            return *known;
-        }
-        if self.seeking.borrow().iter().any(|(m, n)| *m == module && n == name) {
-            return None;
-        }
-        self.seeking.borrow_mut().push((module, name.to_string()));
-        let found = self.look(module, name, space);
-        self.seeking.borrow_mut().pop();
-        // Inside of a search a circle may have ended before it came to the item.
-        if self.seeking.borrow().is_empty() {
-            self.meanings.borrow_mut().insert(asked, found);
-        }
-        found
-    }
-
-    fn look(&self, module: usize, name: &str, space: Space) -> Option<Found> {
-        let here = self.module(module);
-        if let Some(k) = here.items.entries.iter().position(|e| e.is_called(name) && is_in(&e.content, name, space)) {
-            return Some(if matches!(here.items.entries[k].content, Content::Word) { Found::Word } else { Found::Item((module, k)) });
-        }
-        let child = || self.child(module, name).filter(|_| space == Space::Type).map(Found::Module);
-        let imported = |i: &Import| i.name.as_ref().filter(|n| n.unraw() == name).and_then(|_| self.follow(module, &i.path, space));
-        let globbed = |i: &Import| match i.name.is_none().then(|| self.follow(module, &i.path, Space::Type)).flatten()? {
-            Found::Module(inside) => self.find(inside, name, space),
-            _ => None,
-        };
-        child().or_else(|| here.items.imports.iter().find_map(imported)).or_else(|| here.items.imports.iter().find_map(globbed))
-    }
-
-    /// What a path means.
-    pub fn resolve(&self, module: usize, path: &Path, space: Space) -> Option<Found> {
-        let segments: Vec<Ident> = path.segments.iter().map(|s| s.ident.clone()).collect();
-        self.follow(module, &segments, space)
-    }
-
-    /// What a path without arguments means.
-    pub fn follow(&self, module: usize, path: &[Ident], space: Space) -> Option<Found> {
-        let (first, mut rest) = path.split_first()?;
-        let first = first.unraw().to_string();
-        let mut found = match first.as_str() {
-            "crate" => Found::Module(self.root(module)),
-            "self" => Found::Module(module),
-            "super" => Found::Module(self.parent(module)?),
-            name => match self.find(module, name, if rest.is_empty() { space } else { Space::Type }) {
-                Some(found) => found,
-                None if name == "heardof" => Found::Module(HEARDOF),
-                None if rest.is_empty() => return None,
-                None => return Some(Found::Foreign),
-            },
-        };
-        while let Some((next, behind)) = rest.split_first() {
-            let name = next.unraw().to_string();
-            found = match found {
-                Found::Module(inside) if name == "super" => Found::Module(self.parent(inside)?),
-                Found::Module(inside) => self.find(inside, &name, if behind.is_empty() { space } else { Space::Type })?,
-                Found::Foreign => Found::Foreign,
-                // `Kind::Variant`, `Self::f`: the type is what was asked for.
-                other => return Some(other),
-            };
-            rest = behind;
-        }
-        Some(found)
-    }
-
-    /// Reports imports of a module that lead nowhere.
-    pub fn check_imports(&self, module: usize) {
-        for import in &self.module(module).items.imports {
-            let last = import.path.last();
-            let spaces = [Space::Type, Space::Value, Space::Attribute];
-            let (false, Some(last)) = (spaces.iter().any(|space| self.follow(module, &import.path, *space).is_some()), last) else {
-                continue;
-            };
-            let help =
-                "look for a misspelt name; a file uses what is in its module tree, `mod name;`, and files beside it, `use super::name::*;`";
-            self.report(module, last, format!("cannot find `{last}` to import"), help);
-        }
-    }
+/// The path without its last segment, if it has several.
+pub fn owner(path: &Path) -> Option<Path> {
+    let count = path.segments.len().checked_sub(1).filter(|count| *count > 0)?;
+    Some(Path { leading_colon: path.leading_colon, segments: path.segments.iter().take(count).cloned().collect() })
 }
 
 /// The last name of a type's path.
 pub fn last(ty: &Type) -> String {
-    match bare(ty) {
-        Type::Path(path) => path.path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default(),
-        _ => String::new(),
-    }
+    path_of(ty).map(last_name).unwrap_or_default()
 }
 
 /// The item that a type means.
@@ -121,16 +29,28 @@ pub fn item_of(world: &World<'_>, module: usize, ty: &Type) -> Option<Id> {
 
 /// The type that a path means, behind all aliases.
 pub fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
-    let Found::Item(id) = world.resolve(module, path, Space::Type)? else { return None };
-    match &world.entry(id).content {
-        Content::Alias(alias) => item_of(world, id.0, &alias.ty),
-        _ => Some(id),
+    let (mut module, mut path) = (module, path.clone());
+    for _ in 0..MAX_NESTING {
+        let Found::Item(id) = world.resolve(module, &path, Space::Type)? else { return None };
+        let Content::Alias(alias) = &world.entry(id).content else { return Some(id) };
+        (module, path) = (id.0, path_of(&alias.ty)?.clone());
+        // `type Same<T> = T;` is not the item called `T`.
+        if alias.generics.type_params().any(|parameter| path.is_ident(&parameter.ident)) {
+            return None;
+        }
     }
+    None
 }
 
 /// The path of a type.
 pub fn path_of(ty: &Type) -> Option<&Path> {
-    if let Type::Path(path) = bare(ty) { Some(&path.path) } else { None }
+    if let Type::Path(path) = bare(ty)
+        && path.qself.is_none()
+    {
+        Some(&path.path)
+    } else {
+        None
+    }
 }
 
 /// All items that are read so far.

@@ -1,14 +1,14 @@
 //! From the items of an algorithm to the data that every tool reads.
 
-use crate::Read;
 use crate::diagnostic::position;
 use crate::heads::speaks;
 use crate::items::Content;
-use crate::names::{everything, helper, last};
+use crate::names::{helper, item_at, item_of, name_of};
 use crate::types::arguments;
 use crate::typing::placed;
 use crate::view::Definition;
-use crate::world::{Found, Id, LANGUAGE, World};
+use crate::world::{Found, Id, World};
+use crate::{Read, ascriptions, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble};
@@ -29,7 +29,9 @@ impl Definition<'_, '_> {
         let module = self.world.module(self.spec.0);
         let entry = self.world.entry(self.spec);
         let Content::Spec(spec) = &entry.content else { return None };
-        Some(Read { algorithm: self.described()?, file: module.file, at: position(spec.item.self_ty.span().start()) })
+        let algorithm = self.described()?;
+        spelling::check_types(self, &algorithm);
+        Some(Read { algorithm, file: module.file, at: position(spec.item.self_ty.span().start()) })
     }
 
     fn described(&self) -> Option<Algorithm> {
@@ -46,17 +48,17 @@ impl Definition<'_, '_> {
             output: f.output,
             ghost: f.ghost,
         };
-        let generic = |p: &TypeParameter| (p.name.clone(), p.bounds.clone(), view.scope.generics[&p.name].clone());
+        let generic = |p: &TypeParameter| Some((p.name.clone(), p.bounds.clone(), view.scope.generics.get(&p.name)?.clone()));
         let written = state.state()?;
         let (sources, specs, problems) = self.specification()?;
         let texts = Texts {
-            type_name: last(&process.item.self_ty),
+            type_name: name_of(world, self.state),
             doc: written.doc.clone(),
             process: passage(world, self.process.0, &process.functions),
             rounds: self.rounds.iter().map(|round| self.round(*round)).collect::<Option<_>>()?,
             sources,
             specs,
-            generics: process.parameters.iter().map(generic).collect(),
+            generics: process.parameters.iter().map(generic).collect::<Option<_>>()?,
             fields: written.fields.iter().zip(sorts).map(field).collect(),
             input: view.scope.own.get("Input")?.clone(),
             transferable: transferable(world, self.process.0, &process.item)?,
@@ -73,7 +75,7 @@ impl Definition<'_, '_> {
         let Content::Round(round) = &entry.content else { return None };
         let view = self.inside(id.0, &round.item, arguments(&round.path).first()?, true)?;
         Some(RoundSource {
-            name: last(&round.item.self_ty),
+            name: name_of(self.world, item_of(self.world, id.0, &round.item.self_ty)?),
             message: view.scope.own.get("Message")?.clone(),
             source: passage(self.world, id.0, &round.functions),
             doc: round.doc.clone(),
@@ -104,9 +106,6 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
-    let passages = std::iter::once(&texts.process).chain(texts.rounds.iter().map(|r| &r.source)).chain(&texts.sources);
-    let passages = passages.chain(texts.specs.iter().map(|s| &s.source));
-    let all: Vec<String> = passages.flat_map(|p| p.helpers.iter().chain([&p.text])).map(|t| t.to_string()).collect();
     let error = match assemble(texts) {
         Ok(algorithm) => return Some(algorithm),
         Err(error) => error,
@@ -122,23 +121,17 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         DescribeError::Ambiguous { function, .. } => format!("two functions are called `{function}`; give one of them another name"),
         other => other.to_string(),
     };
-    let text = all.iter().find(|text| text.contains(&format!("@{}:{} ", at.line, at.column)) && text.contains(&format!("(fn {name} ")));
-    let own = |id: &Id| match &world.entry(*id).content {
-        Content::Process(p) => p.functions.iter().any(|f| text.is_some_and(|t| t.contains(&f.text))),
-        Content::Round(r) => r.functions.iter().any(|f| text.is_some_and(|t| t.contains(&f.text))),
-        Content::Methods(m) => m.functions.iter().any(|f| text.is_some_and(|t| t.contains(&f.text))),
-        Content::Helper(h) => text.is_some_and(|t| *t == h.function.text),
-        Content::Spec(s) => s.marked.iter().map(|m| &m.text).chain(&s.helpers).any(|f| text.is_some_and(|t| t.contains(&f.text))),
-        _ => false,
-    };
-    let file = everything(world).find(own).map(|(m, _)| world.module(m).file).filter(|file| *file != LANGUAGE);
-    match file {
-        Some(file) => world.report_at(placed(world, file, &SortError { function: name, at, message })),
-        // In the text of a problem: what does not fit is how the algorithm takes it over.
-        None => {
-            if let Content::Spec(spec) = &world.entry(definition.spec).content {
-                world.report(definition.spec.0, &spec.item.self_ty, message, "check the methods that the problem requires");
-            }
+    let has_place = |f: &&Lowered| f.text.starts_with(&format!("(fn {name} ")) && f.text.contains(&format!("@{}:{} ", at.line, at.column));
+    let owner =
+        definition.parts().into_iter().find(|id| world.is_users(id.0) && world.entry(*id).content.functions().iter().any(has_place));
+    if let Some((module, _)) = owner {
+        world.report_at(placed(world, world.module(module).file, &SortError { function: name, at, message }));
+    } else if let Content::Spec(spec) = &world.entry(definition.spec).content {
+        // The function has no place of its own, or it is a problem's: then what does not fit is how the algorithm takes it over.
+        let (message, help) = message.split_once("; ").unwrap_or((&message, "check the methods that the problem requires"));
+        match spec.marked.iter().find(|m| m.sig.ident.unraw() == name) {
+            Some(marked) => world.report(definition.spec.0, &marked.sig.ident, message, help),
+            None => world.report(definition.spec.0, &spec.item.self_ty, message, help),
         }
     }
     None
@@ -146,26 +139,26 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
 
 /// Functions of a module, with the texts of all helpers that they need.
 fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
-    fn follow(world: &World<'_>, module: usize, functions: &[Lowered], seen: &mut BTreeSet<String>, helpers: &mut Vec<Cow<'static, str>>) {
+    fn follow(world: &World<'_>, module: usize, functions: &[Lowered], seen: &mut BTreeSet<Id>, helpers: &mut Vec<Cow<'static, str>>) {
         for path in functions.iter().flat_map(|f| &f.helpers) {
             let (_, Some(Found::Item((m, k)))) = helper(world, module, path) else { continue };
             if let Content::Helper(item) = &world.entry((m, k)).content
-                && seen.insert(item.function.text.clone())
+                && seen.insert((m, k))
             {
                 follow(world, m, std::slice::from_ref(&item.function), seen, helpers);
-                helpers.push(item.function.text.clone().into());
+                helpers.push(ascriptions::resolved(world, m, &item.function).into());
             }
         }
     }
     let mut helpers = vec![];
     follow(world, module, functions, &mut BTreeSet::new(), &mut helpers);
-    Passage { text: functions.iter().map(|f| f.text.as_str()).collect::<Vec<_>>().join("\n").into(), helpers }
+    Passage { text: functions.iter().map(|f| ascriptions::resolved(world, module, f)).collect::<Vec<_>>().join("\n").into(), helpers }
 }
 
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
         name: m.sig.ident.unraw().to_string(),
-        kind: kind(&m.mark.kind),
+        kind: kind(world, module, &m.mark.kind),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
         problem: problem.map(str::to_string),
@@ -190,8 +183,11 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 }
 
 /// The mark as the core's kind.
-fn kind(kind: &MarkKind) -> ir::SpecKind {
-    let names = |paths: &[Path]| paths.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string()).collect::<Vec<_>>();
+fn kind(world: &World<'_>, module: usize, kind: &MarkKind) -> ir::SpecKind {
+    let names = |paths: &[Path]| {
+        let name = |path| item_at(world, module, path).map_or_else(|| crate::names::last_name(path), |round| name_of(world, round));
+        paths.iter().map(name).collect::<Vec<_>>()
+    };
     match kind {
         MarkKind::Initial => ir::SpecKind::Initial,
         MarkKind::Resilience => ir::SpecKind::Resilience,

@@ -5,7 +5,7 @@
 
 use crate::attributes::meant;
 use crate::items::Content;
-use crate::names::{bare, item_of, last};
+use crate::names::{bare, item_of, last, last_name, name_of, path_of};
 use crate::world::{Found, Id, Space, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
@@ -41,6 +41,28 @@ const INSTEAD: [(&str, &str); 16] = [
 ];
 const WORDS: [&str; 6] = ["u8", "u16", "u32", "u64", "i32", "i64"];
 
+/// How deep a type may nest, through its fields and aliases. The tools follow types by recursion.
+pub const MAX_NESTING: usize = 64;
+/// How many parts a type may have when all of its fields are written out.
+pub const MAX_PARTS: usize = 10_000;
+
+/// The sorts directly inside a sort.
+pub fn parts(sort: &Sort) -> Vec<&Sort> {
+    match sort {
+        Sort::Struct(_, fields) => fields.iter().map(|(_, sort)| sort).collect(),
+        Sort::Enum(_, variants) => variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
+        Sort::Tuple(items) => items.iter().collect(),
+        Sort::Option(item) | Sort::Set(item) => vec![item],
+        Sort::Map(key, value) => vec![key, value],
+        _ => vec![],
+    }
+}
+
+/// The depth of a sort, and the number of its parts.
+fn measure(sort: &Sort) -> (usize, usize) {
+    parts(sort).into_iter().map(measure).fold((1, 1), |(depth, size), part| (depth.max(part.0 + 1), size + part.1))
+}
+
 /// What names of types mean in an item.
 #[derive(Clone, Default)]
 pub struct Scope {
@@ -73,6 +95,22 @@ pub fn arguments(path: &Path) -> Vec<&Type> {
 impl World<'_> {
     /// The sort of a type of values. `None` if it is none, which is reported.
     pub fn sort(&self, ty: &Type, scope: &Scope) -> Option<Sort> {
+        let sort = self.unmeasured(ty, scope)?;
+        let (depth, size) = measure(&sort);
+        if depth > MAX_NESTING || size > MAX_PARTS {
+            self.too_large(scope.module, ty);
+            return None;
+        }
+        Some(sort)
+    }
+
+    fn too_large(&self, module: usize, ty: impl quote::ToTokens) {
+        self.is_too_large.set(true);
+        let message = format!("this type is nested more than {MAX_NESTING} deep, or has more than {MAX_PARTS} parts");
+        self.report(module, ty, message, "store repeated parts in a `Map` or a `Set`");
+    }
+
+    fn unmeasured(&self, ty: &Type, scope: &Scope) -> Option<Sort> {
         match bare(ty) {
             Type::Tuple(tuple) if tuple.elems.is_empty() => Some(Sort::Unit),
             Type::Tuple(tuple) if tuple.elems.len() > 5 || tuple.elems.len() == 1 => {
@@ -88,7 +126,8 @@ impl World<'_> {
         }
     }
 
-    fn named(&self, path: &Path, scope: &Scope) -> Option<Sort> {
+    /// The sort of a type that is written as a path.
+    pub fn named(&self, path: &Path, scope: &Scope) -> Option<Sort> {
         let last = path.segments.last()?.ident.unraw().to_string();
         if let Some(ident) = path.get_ident() {
             if let Some(sort) = scope.generics.get(&last) {
@@ -110,7 +149,13 @@ impl World<'_> {
         }
         match self.resolve(scope.module, path, Space::Type) {
             Some(Found::Item(id)) => self.instance(id, path, scope),
-            found => self.built_in(&last, path, scope, found),
+            found => match self.built_in_name(scope.module, path) {
+                Some(name) => self.built_in(&name, path, scope, found),
+                None => {
+                    self.unknown(&last, path, scope, found);
+                    None
+                }
+            },
         }
     }
 
@@ -143,7 +188,7 @@ impl World<'_> {
             "String" => given(0).map(|_| Sort::Text),
             "Option" => Some(Sort::Option(given(1)?.remove(0))),
             word if WORDS.contains(&word) => given(0).map(|_| Sort::Word(interned(word))),
-            "Pid" | "Phase" | "Set" | "Map" if found == Some(Found::Word) => match name {
+            "Pid" | "Phase" | "Set" | "Map" => match name {
                 "Pid" => given(0).map(|_| Sort::Pid),
                 "Phase" => given(0).map(|_| Sort::Phase),
                 "Set" => Some(Sort::Set(key(given(1)?.remove(0))?)),
@@ -161,7 +206,7 @@ impl World<'_> {
     }
 
     /// Reports a type that is not there, or no value.
-    fn unknown(&self, name: &str, path: &Path, scope: &Scope, found: Option<Found>) {
+    pub fn unknown(&self, name: &str, path: &Path, scope: &Scope, found: Option<Found>) {
         let instead = INSTEAD.iter().find(|(n, _)| *n == name).map(|(_, help)| help.to_string());
         if found.is_some() || instead.is_some() {
             if scope.is_of_helper {
@@ -188,36 +233,66 @@ impl World<'_> {
         let own: Vec<String> = own.filter_map(|e| e.name.as_ref()).map(|n| n.unraw().to_string()).collect();
         let known =
             own.iter().chain(more).map(String::as_str).chain(crate::world::WORDS).chain(WORDS).chain(["Option", "String", "usize", "bool"]);
-        let help = match (nearest(name, known), here.items.macros.first()) {
-            (Some(near), _) => format!("did you mean `{near}`?"),
-            (None, Some(mac)) => format!("declare it or import it; items that `{mac}!` writes are not read"),
-            (None, None) => "declare it, or import it with `use`".to_string(),
+        let help = match nearest(name, known) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => "declare it, or import it with `use`".to_string(),
         };
         self.report(module, path, format!("there is no type `{name}` here"), help);
     }
 
     /// A struct, enum or alias with the type arguments in `path`.
     fn instance(&self, id: Id, path: &Path, scope: &Scope) -> Option<Sort> {
-        let name = path.segments.last()?.ident.unraw().to_string();
-        if self.inside.borrow().contains(&id) {
-            let help = "types cannot be recursive: refer to other values by a number or a `Pid`, and store them in a `Map`";
-            self.report(scope.module, path, format!("`{name}` contains itself"), help);
-            return None;
-        }
         let given = self.given(id, path, scope)?;
         let entry = self.entry(id);
-        let generics = generics(&entry.content)?;
+        let inner = inner(id.0, generics(&entry.content)?, given, &scope.bounds);
+        let sort = self.within(id, path, scope, || self.of_item(id, &name_of(self, id), inner, path, scope))?;
+        self.instances.borrow_mut().entry(id).or_default().insert(sort.clone());
+        Some(sort)
+    }
+
+    /// Runs `f` inside an item. A type that contains itself is reported instead.
+    fn within<T>(&self, id: Id, path: &Path, scope: &Scope, f: impl FnOnce() -> Option<T>) -> Option<T> {
+        if self.is_too_large.get() {
+            return None;
+        }
+        if self.inside.borrow().contains(&id) {
+            let help = "types cannot be recursive: refer to other values by a number or a `Pid`, and store them in a `Map`";
+            self.report(scope.module, path, format!("`{}` contains itself", last_name(path)), help);
+            return None;
+        }
         if self.inside.borrow().is_empty() {
             *self.asked.borrow_mut() = Some((scope.module, path.clone()));
+            self.expanded.set(0);
+        }
+        self.expanded.set(self.expanded.get() + 1);
+        if self.inside.borrow().len() == MAX_NESTING || self.expanded.get() > MAX_PARTS {
+            let (module, path) = self.asked.borrow().clone()?;
+            self.too_large(module, path);
+            return None;
         }
         self.inside.borrow_mut().push(id);
-        let sort = self.of_item(id, &name, inner(id.0, generics, given, &scope.bounds), path, scope);
+        let result = f();
         self.inside.borrow_mut().pop();
-        sort
+        result
+    }
+
+    /// The struct or enum that a type is, behind all aliases, with its type arguments. `None` if it is none, which is reported.
+    pub fn applied(&self, ty: &Type, scope: &Scope) -> Option<(Id, Vec<Sort>)> {
+        let path = path_of(ty).filter(|path| !scope.generics.keys().any(|name| path.is_ident(name)));
+        match path.map(|path| (path, self.resolve(scope.module, path, Space::Type))) {
+            Some((path, Some(Found::Item(id)))) => {
+                let given = self.given(id, path, scope)?;
+                let Content::Alias(alias) = &self.entry(id).content else { return Some((id, given)) };
+                return self.within(id, path, scope, || self.applied(&alias.ty, &inner(id.0, &alias.generics, given, &scope.bounds)));
+            }
+            Some((_, None)) => self.missing(scope.module, path?, &last(ty), &[]),
+            _ => self.report(scope.module, ty, "this is not the state of a process", "write the name of a struct with `#[derive(State)]`"),
+        }
+        None
     }
 
     /// The type arguments in `path`, as many as the type takes.
-    pub fn given(&self, id: Id, path: &Path, scope: &Scope) -> Option<Vec<Sort>> {
+    fn given(&self, id: Id, path: &Path, scope: &Scope) -> Option<Vec<Sort>> {
         let name = path.segments.last()?.ident.unraw().to_string();
         let entry = self.entry(id);
         let Some(generics) = generics(&entry.content) else {
@@ -264,17 +339,18 @@ impl World<'_> {
     pub fn ty(&self, ty: &Type, scope: &Scope) -> Option<Ty> {
         let Type::Path(written) = bare(ty) else { return self.sort(ty, scope).map(|s| Ty::of(&s)) };
         let path = &written.path;
-        let name = path.segments.last()?.ident.unraw().to_string();
         let args = arguments(path);
-        match self.resolve(scope.module, path, Space::Type) {
-            Some(Found::Item(id)) if !scope.generics.contains_key(&name) => {
+        let is_resolvable = written.qself.is_none() && !scope.generics.keys().any(|name| path.is_ident(name));
+        match is_resolvable.then(|| self.resolve(scope.module, path, Space::Type)).flatten() {
+            Some(Found::Item(id)) => {
                 if let Content::Alias(item) = &self.entry(id).content {
                     let given = args.iter().map(|ty| self.sort(ty, scope)).collect::<Option<Vec<_>>>()?;
                     let context = scope.context.clone();
-                    return self.ty(&item.ty, &Scope { context, ..inner(id.0, &item.generics, given, &scope.bounds) });
+                    let inner = Scope { context, ..inner(id.0, &item.generics, given, &scope.bounds) };
+                    return self.within(id, path, scope, || self.ty(&item.ty, &inner));
                 }
             }
-            Some(Found::Word) => match (name.as_str(), args.as_slice()) {
+            Some(Found::Word(name)) => match (name, args.as_slice()) {
                 ("Context", args) => return self.context(path, args, scope),
                 ("Mailbox", [message]) => return Some(Ty::Mailbox(Box::new(Ty::of(&self.sort(message, scope)?)))),
                 ("Outbox", [message]) => return Some(Ty::Outbox(Box::new(Ty::of(&self.sort(message, scope)?)))),

@@ -157,7 +157,7 @@ fn function(definition: &Definition<'_, '_>, module: usize, view: &View, sig: &S
 fn body(world: &World<'_>, module: usize, head: &Head, text: &Lowered, written: &mut Written) {
     let Some(helpers) = helpers(world, module, text).filter(|_| text.errors == 0) else { return };
     written.functions.extend(helpers);
-    for function in parse_functions(&text.text).unwrap_or_default() {
+    for function in parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default() {
         for error in check_types(&function, head.types(), head.result.clone(), written) {
             world.report_at(placed(world, world.module(module).file, &error));
         }

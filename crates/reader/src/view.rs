@@ -4,13 +4,14 @@
 //! texts, `W` is the first type argument of the algorithm, such as `u64`.
 
 use crate::items::Content;
-use crate::names::{last, path_of};
+use crate::names::{helper, last, path_of};
 use crate::types::{Scope, arguments};
-use crate::world::{Id, World};
+use crate::world::{Found, Id, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::typing::Bounds;
 use heardof_syntax::items::{Process, bounds};
+use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{Generics, ImplItem, ItemImpl, Type, TypeParamBound};
 
@@ -45,6 +46,23 @@ pub struct Definition<'w, 'l> {
 }
 
 impl Definition<'_, '_> {
+    /// The items with functions that the algorithm consists of, including the helpers that they call.
+    pub fn parts(&self) -> Vec<Id> {
+        let of_problems = self.problems.iter().flat_map(|(problem, methods)| [*problem, *methods]);
+        let mut parts: Vec<Id> = [self.process, self.spec].into_iter().chain(self.rounds.iter().copied()).chain(of_problems).collect();
+        let mut seen = BTreeSet::new();
+        let mut next = 0;
+        while let Some(&id) = parts.get(next) {
+            for path in self.world.entry(id).content.functions().iter().flat_map(|f| &f.helpers) {
+                if let (_, Some(Found::Item(callee))) = helper(self.world, id.0, path) {
+                    parts.extend(seen.insert(callee).then_some(callee));
+                }
+            }
+            next += 1;
+        }
+        parts
+    }
+
     /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete` for their values.
     pub fn view(&self, module: usize, generics: &Generics, state: &Type, concrete: bool) -> Option<View> {
         let mut scope = Scope { module, ..Scope::default() };
@@ -61,7 +79,13 @@ impl Definition<'_, '_> {
         }
         let world = self.world;
         let this = world.sort(state, &scope)?;
-        let given = arguments(path_of(state)?).into_iter().map(|ty| world.sort(ty, &scope)).collect::<Option<Vec<_>>>()?;
+        let (_, given) = world.applied(state, &scope)?;
+        if concrete && given != self.args {
+            let wanted = self.args.iter().map(Sort::to_string).collect::<Vec<_>>().join(", ");
+            let message = format!("this `impl` does not apply to the algorithm, whose type arguments are `{wanted}`");
+            world.report(module, state, message, "write the state as `impl Process` does");
+            return None;
+        }
         let entry = world.entry(self.state);
         let Content::Type(item) = &entry.content else { return None };
         let names = item.generics.type_params().map(|p| p.ident.unraw().to_string());
@@ -107,5 +131,5 @@ pub fn usual(world: &World<'_>, module: usize, process: &Process) -> Option<Vec<
     };
     let generics = generics.type_params().map(|p| (p.ident.unraw().to_string(), value(p))).collect();
     let scope = Scope { module, generics, ..Scope::default() };
-    arguments(path_of(&process.item.self_ty)?).into_iter().map(|ty| world.sort(ty, &scope)).collect()
+    world.applied(&process.item.self_ty, &scope).map(|(_, given)| given)
 }

@@ -1,13 +1,15 @@
 //! The modules that a file consists of, and those that it uses, read when they are needed.
 
-use crate::file::{self, File};
-use crate::items::{Child, Content, Entry, Import, Items};
-use crate::{Diagnostic, Load, Read, Reading, brackets};
+use crate::file::File;
+use crate::items::{Content, Entry, Import, Items};
+use crate::modules::Origin;
+use crate::{Diagnostic, Load, Read, Reading, resolve};
+use heardof_core::Sort;
 use heardof_syntax::Errors;
 use proc_macro2::{Ident, Span};
 use quote::ToTokens;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -22,7 +24,7 @@ const PROBLEMS: usize = 2;
 const OF_WORDS: usize = 3;
 
 /// What `heardof::prelude` has besides the problems.
-pub const WORDS: [&str; 33] = [
+pub const WORDS: [&str; 32] = [
     "Context",
     "Data",
     "Faults",
@@ -55,7 +57,6 @@ pub const WORDS: [&str; 33] = [
     "spec",
     "to",
     "to_all",
-    "heardof",
 ];
 
 /// A module.
@@ -65,18 +66,27 @@ pub struct Module {
     /// What stands in it.
     pub items: Items,
     /// Where it is.
-    home: Home,
-    /// The folder of the files of its `mod name;`.
-    folder: PathBuf,
+    pub home: Home,
+    /// The directories that may have the files of its `mod name;`.
+    pub folders: Vec<PathBuf>,
+    /// The directories that a `#[path]` in it may be relative to.
+    pub bases: Vec<PathBuf>,
     /// Whether it stands for a folder without a file of its own. Then every file in the folder is a module of it.
-    is_folder: bool,
+    pub is_folder: bool,
     /// Its modules, as far as they are read; `None` is one that cannot be.
-    children: RefCell<BTreeMap<String, Option<usize>>>,
+    pub children: RefCell<BTreeMap<String, Option<usize>>>,
+}
+
+impl Module {
+    /// A module that has no files below it.
+    pub fn new(file: usize, items: Items, home: Home) -> Module {
+        Module { file, items, home, folders: vec![], bases: vec![], is_folder: false, children: RefCell::default() }
+    }
 }
 
 /// The module around a module.
 #[derive(Clone, Debug)]
-enum Home {
+pub enum Home {
     /// It is this.
     Inside(usize),
     /// It is that of this folder, which is read on demand.
@@ -104,8 +114,14 @@ pub enum Space {
 pub enum Found {
     /// An item.
     Item(Id),
+    /// A variant of an enum, by its number.
+    Variant(Id, usize),
+    /// Another member of a type or a trait.
+    Associated,
     /// A name of the language.
-    Word,
+    Word(&'static str),
+    /// Something of the standard library, by its path below `std`.
+    Standard(&'static str),
     /// A module.
     Module(usize),
     /// Something of another crate.
@@ -114,18 +130,22 @@ pub enum Found {
 
 /// Everything that was read.
 pub struct World<'l> {
-    load: Load<'l>,
-    files: RefCell<Vec<File>>,
+    pub(crate) load: Load<'l>,
+    pub(crate) files: RefCell<Vec<File>>,
     modules: RefCell<Vec<Rc<Module>>>,
-    /// The modules of files, and of folders without one.
-    known: RefCell<BTreeMap<PathBuf, usize>>,
+    /// The modules of directories, and of the files that were read without a `mod` item.
+    pub(crate) known: RefCell<BTreeMap<PathBuf, usize>>,
     errors: RefCell<Vec<Diagnostic>>,
-    /// The names that are being looked for: a circle of imports ends here.
-    pub(crate) seeking: RefCell<Vec<(usize, String)>>,
-    /// The names resolved so far.
-    pub(crate) meanings: RefCell<BTreeMap<(usize, Space, String), Option<Found>>>,
+    /// The imports resolved so far.
+    pub(crate) resolved: RefCell<resolve::Cache>,
+    /// The sorts that each struct and enum has been used with.
+    pub(crate) instances: RefCell<BTreeMap<Id, BTreeSet<Sort>>>,
     /// The types that are being read: one that contains itself ends here.
     pub(crate) inside: RefCell<Vec<(usize, usize)>>,
+    /// How many structs, enums and aliases have been entered for the outermost of them.
+    pub(crate) expanded: Cell<usize>,
+    /// Whether a type has been reported as too large. No further type is expanded then.
+    pub(crate) is_too_large: Cell<bool>,
     /// The outermost of them as it is written, and the module where.
     pub(crate) asked: RefCell<Option<(usize, syn::Path)>>,
 }
@@ -139,14 +159,17 @@ impl<'l> World<'l> {
             modules: RefCell::default(),
             known: RefCell::default(),
             errors: RefCell::default(),
-            seeking: RefCell::default(),
-            meanings: RefCell::default(),
+            resolved: RefCell::default(),
+            instances: RefCell::default(),
             inside: RefCell::default(),
+            expanded: Cell::new(0),
+            is_too_large: Cell::new(false),
             asked: RefCell::default(),
         };
         let bytes = load(path)?;
         world.language(problems);
-        let root = world.file(path, bytes, None);
+        let root = world.file(path, bytes, Origin::Undeclared);
+        world.descendants(root);
         // Errors inside of functions leave everything else as it is; others would only be repeated.
         let inside: usize = (0..world.len()).map(|m| world.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>()).sum();
         let algorithms = if world.errors() == inside { algorithms(&world, root) } else { vec![] };
@@ -160,15 +183,16 @@ impl<'l> World<'l> {
     /// Makes the modules of the language.
     fn language(&self, problems: &str) {
         let ident = |name: &str| Ident::new(name, Span::call_site());
-        let words = WORDS.iter().map(|name| Rc::new(Entry { name: Some(ident(name)), content: Content::Word })).collect();
-        let words = Items { entries: words, ..Items::default() };
-        let imports = ["language", "problems"].map(|name| Import { path: vec![ident("crate"), ident(name)], name: None });
-        let prelude = Items { imports: imports.into(), ..Items::default() };
+        let word = |name: &&str| Rc::new(Entry::new(Some(ident(name)), syn::parse_quote!(pub), Content::Word));
+        let words = |names: &[&str]| Items { entries: names.iter().map(word).collect(), ..Items::default() }.indexed();
+        let glob =
+            |name| Import { path: vec![ident("crate"), ident(name)], is_absolute: false, name: None, visibility: syn::parse_quote!(pub) };
+        let prelude = Items { imports: ["language", "problems"].map(glob).into(), ..Items::default() }.indexed();
         let mut errors = Errors::default();
         let problems = syn::parse_file(problems).map(|file| Items::read(file.items, &mut errors)).unwrap_or_default();
-        let inside = [prelude, problems, words].map(|items| (items, Home::Inside(HEARDOF)));
-        for (items, home) in [(Items::default(), Home::Root)].into_iter().chain(inside) {
-            self.add(Module { file: LANGUAGE, items, home, folder: PathBuf::new(), is_folder: false, children: RefCell::default() });
+        let inside = [prelude, problems, words(&WORDS)].map(|items| (items, Home::Inside(HEARDOF)));
+        for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {
+            self.add(Module::new(LANGUAGE, items, home));
         }
         let children = [("prelude", PRELUDE), ("problems", PROBLEMS), ("language", OF_WORDS)].map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
@@ -206,6 +230,31 @@ impl<'l> World<'l> {
         self.errors.borrow_mut().push(error);
     }
 
+    /// Reports the call of a macro that could declare items.
+    pub fn unexpanded(&self, module: usize, call: &syn::Path) {
+        let message = format!("the tools cannot read the items that `{}!` writes", crate::names::last_name(call));
+        self.report(module, call, message, "write the code that it expands to, or compile the file as a crate");
+    }
+
+    /// Runs `f` and forgets the errors that it reports.
+    pub fn quietly<T>(&self, f: impl FnOnce() -> T) -> T {
+        let (before, was_too_large) = (self.errors(), self.is_too_large.get());
+        let result = f();
+        self.is_too_large.set(was_too_large);
+        self.errors.borrow_mut().truncate(before);
+        result
+    }
+
+    /// Whether the module is in a file of the user.
+    pub fn is_users(&self, module: usize) -> bool {
+        self.module(module).file != LANGUAGE
+    }
+
+    /// Whether a type that was read has this sort and is this item.
+    pub fn is_instance(&self, id: Id, sort: &Sort) -> bool {
+        self.instances.borrow().get(&id).is_some_and(|sorts| sorts.contains(sort))
+    }
+
     /// How many errors there are so far.
     pub fn errors(&self) -> usize {
         self.errors.borrow().len()
@@ -216,130 +265,10 @@ impl<'l> World<'l> {
         self.files.borrow().get(file).map(|f| f.text.clone()).unwrap_or_default()
     }
 
-    fn add(&self, module: Module) -> usize {
+    /// Adds a module and returns its number.
+    pub fn add(&self, module: Module) -> usize {
         let mut modules = self.modules.borrow_mut();
         modules.push(Rc::new(module));
         modules.len() - 1
     }
-
-    /// The module of a file, empty if the file has an error. Without a parent it is the module of a folder, or has one in its folder.
-    fn file(&self, path: &Path, bytes: Vec<u8>, parent: Option<usize>) -> usize {
-        let file = self.files.borrow().len();
-        let (text, items) = parsed(bytes);
-        self.files.borrow_mut().push(File { path: path.to_path_buf(), text });
-        let items = items.unwrap_or_else(|errors| {
-            self.errors.borrow_mut().extend(errors.into_iter().map(|error| Diagnostic { file, ..error }));
-            vec![]
-        });
-        let stem = path.file_stem().map(|s| s.to_string_lossy().into_owned()).unwrap_or_default();
-        let (own, around) = match stem.as_str() {
-            "lib" | "main" => (folder_of(path), Home::Root),
-            "mod" => (folder_of(path), Home::Folder(folder_of(&folder_of(path)))),
-            _ => (folder_of(path).join(&stem), Home::Folder(folder_of(path))),
-        };
-        let module = self.of_items(file, items, parent.map_or(around, Home::Inside), own);
-        self.known.borrow_mut().insert(path.to_path_buf(), module);
-        module
-    }
-
-    /// A module of these items, and the modules written inside it.
-    fn of_items(&self, file: usize, items: Vec<syn::Item>, home: Home, folder: PathBuf) -> usize {
-        let mut errors = Errors::default();
-        let mut items = Items::read(items, &mut errors);
-        self.report_all(file, errors);
-        let (inline, files): (Vec<Child>, Vec<Child>) = std::mem::take(&mut items.children).into_iter().partition(|c| c.items.is_some());
-        items.children = files;
-        let module = self.add(Module { file, items, home, folder: folder.clone(), is_folder: false, children: RefCell::default() });
-        for Child { name, items, .. } in inline {
-            let child = self.of_items(file, items.unwrap_or_default(), Home::Inside(module), folder.join(name.to_string()));
-            self.module(module).children.borrow_mut().insert(name.to_string(), Some(child));
-        }
-        module
-    }
-
-    /// The module called `name` inside this one.
-    pub fn child(&self, module: usize, name: &str) -> Option<usize> {
-        let parent = self.module(module);
-        if let Some(known) = parent.children.borrow().get(name) {
-            return *known;
-        }
-        let declared = parent.items.children.iter().find(|c| c.name == name);
-        let of_file = self.files.borrow().get(parent.file).map(|f| folder_of(&f.path)).unwrap_or_default();
-        // The file asked for may be the root of a crate, whose modules are beside it.
-        let beside = (parent.file == 0).then(|| of_file.clone());
-        let folders = beside.into_iter().chain([parent.folder.clone()]);
-        let candidates: Vec<PathBuf> = match declared.and_then(|c| c.path.as_ref()) {
-            Some(path) => vec![of_file.join(path)],
-            None => folders.flat_map(|f| [f.join(format!("{name}.rs")), f.join(name).join("mod.rs")]).collect(),
-        };
-        let there = declared.is_some() || parent.is_folder;
-        let found = candidates.iter().filter(|_| there).find_map(|path| self.at(path, Some(module)));
-        if let (None, Some(child)) = (found, declared) {
-            let message = format!("the file of the module `{name}` cannot be read");
-            self.report(module, &child.name, message, format!("write it to `{}`", candidates[0].display()));
-        }
-        parent.children.borrow_mut().insert(name.to_string(), found);
-        found
-    }
-
-    /// The module around this one.
-    pub fn parent(&self, module: usize) -> Option<usize> {
-        let folder = match &self.module(module).home {
-            Home::Inside(parent) => return Some(*parent),
-            Home::Root => return None,
-            Home::Folder(folder) => folder.clone(),
-        };
-        if let Some(known) = self.known.borrow().get(&folder) {
-            return Some(*known);
-        }
-        let own = ["mod.rs", "lib.rs", "main.rs"].map(|name| folder.join(name));
-        let beside = folder.file_name().map(|name| folder.with_file_name(format!("{}.rs", name.to_string_lossy())));
-        let found = own.into_iter().chain(beside).find_map(|path| self.at(&path, None));
-        let parent = found.unwrap_or_else(|| {
-            let (items, folder) = (Items::default(), folder.clone());
-            self.add(Module { file: LANGUAGE, items, home: Home::Root, folder, is_folder: true, children: RefCell::default() })
-        });
-        self.known.borrow_mut().insert(folder, parent);
-        Some(parent)
-    }
-
-    /// The module of the file at `path`, if there is one.
-    fn at(&self, path: &Path, parent: Option<usize>) -> Option<usize> {
-        let known = self.known.borrow().get(path).copied();
-        known.or_else(|| Some(self.file(path, (self.load)(path).ok()?, parent)))
-    }
-
-    /// The module that `crate` means.
-    pub fn root(&self, module: usize) -> usize {
-        let mut root = module;
-        while let Some(parent) = self.parent(root) {
-            root = parent;
-        }
-        root
-    }
-
-    /// This module and those that are written inside its file.
-    pub fn in_file(&self, module: usize) -> Vec<usize> {
-        let inner: Vec<usize> = self.module(module).children.borrow().values().flatten().copied().collect();
-        let file = self.module(module).file;
-        let inner = inner.into_iter().filter(|k| self.module(*k).file == file).flat_map(|k| self.in_file(k));
-        std::iter::once(module).chain(inner).collect()
-    }
-}
-
-/// The text of a file and its items, or what is wrong with it.
-fn parsed(bytes: Vec<u8>) -> (String, Result<Vec<syn::Item>, Vec<Diagnostic>>) {
-    let text = match file::decode(bytes) {
-        Ok(text) => text,
-        Err(error) => return (String::new(), Err(vec![error])),
-    };
-    let items = match brackets::check(&text) {
-        Ok(()) => syn::parse_file(&text).map(|file| file.items).map_err(|error| Diagnostic::of(0, error).collect()),
-        Err(error) => Err(vec![error]),
-    };
-    (text, items)
-}
-
-fn folder_of(path: &Path) -> PathBuf {
-    path.parent().map(Path::to_path_buf).unwrap_or_default()
 }

@@ -1,4 +1,5 @@
 //! The tests of the reader that know it from outside.
 
 mod fail;
+mod meaning;
 mod wrong;

@@ -13,13 +13,15 @@ pub use process::{Process, TypeParameter, bounds, process};
 pub use pure::{Helper, Methods, Pure, pure};
 pub use round::{Round, round};
 pub use shape::{Field, Shape, Variant};
-pub use spec::{Marked, Problem, Spec, problem, spec};
+pub use spec::{Marked, Problem, Spec, problem, spec, supertraits};
 pub use state::{State, StateField, state};
 
 use crate::errors::Errors;
 use crate::lower::{self, Lowered, Rules};
 use crate::parse::attrs::take_native;
+use crate::valid;
 use quote::ToTokens;
+use syn::ext::IdentExt;
 use syn::{ImplItem, Item, ItemImpl};
 
 /// The struct of an item, or the item itself if it is not what the attribute belongs on.
@@ -44,9 +46,10 @@ fn lower_impl(item: &mut ItemImpl, wanted: &[&str], native: Option<&str>, rules:
     for part in &mut item.items {
         let ImplItem::Fn(f) = part else { continue };
         let own = take_native(&mut f.attrs, errors);
-        if wanted.is_empty() || wanted.iter().any(|w| f.sig.ident == w) {
-            lowered.push(lower::function(&f.sig, &f.block, own.as_deref().or(native), rules, errors));
+        if wanted.is_empty() || wanted.iter().any(|w| f.sig.ident.unraw() == w) {
+            lowered.push(lower::member(&item.generics, &f.sig, &f.block, own.as_deref().or(native), rules, errors));
         }
     }
+    valid::members(item, errors);
     lowered
 }

@@ -4,7 +4,8 @@
 //! without a compiler. Both report the same errors at the same places.
 //!
 //! The passes, each in a module of its own: [`parse`] (attributes and marks), [`valid`] (the shape of an item), [`lower`] (from Rust to the
-//! text of the IR, fail closed), and [`items`], which runs them for each attribute. Errors are collected in all passes ([`errors`]).
+//! text of the IR, fail closed), and [`items`], which runs them for each attribute. [`mentions`] lists the names whose meaning
+//! the text assumes. Errors are collected in all passes ([`errors`]).
 //!
 //! Worked example. Of
 //!
@@ -29,6 +30,7 @@
 pub mod errors;
 pub mod items;
 pub mod lower;
+pub mod mentions;
 pub mod parse;
 pub mod sexp;
 pub mod valid;

@@ -22,26 +22,29 @@
 //!
 //! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
 //!
-//! Files: `expr` the kinds of expression, `block` statements and places, `call` functions and methods, `pattern` patterns,
-//! `names` what a path stands for, `reject` what is outside and how to say it, [`builtins`] the names that are known.
+//! Files: `expr` the kinds of expression, `block` statements and places, `call` functions and methods, `pattern` patterns, `guard` their
+//! guards, [`types`] written types, `names` what a path stands for, `reject` what is outside and how to say it, [`builtins`] the names that are known.
 
 mod block;
 pub mod builtins;
 mod call;
 mod expr;
-mod names;
+mod guard;
+pub(crate) mod names;
 mod pattern;
 mod reject;
 #[cfg(test)]
 mod tests;
+pub mod types;
 
 pub use call::hidden_name;
+pub(crate) use expr::strip;
 
 use crate::errors::Errors;
 use crate::sexp;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::{Block, FnArg, Ident, Pat, Path, ReceiverKind, Signature, Type};
+use syn::{Block, FnArg, Generics, Ident, Pat, Path, ReceiverKind, ReturnType, Signature, Type};
 
 /// Where a function stands: what its body may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -114,15 +117,22 @@ pub struct Lowered {
 
 /// Lowers one function. Errors go to `errors`.
 pub fn function(sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
+    member(&Generics::default(), sig, body, native, rules, errors)
+}
+
+/// Lowers a function of an `impl` that has these generics.
+pub(crate) fn member(outer: &Generics, sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
     let (name, before) = (sig.ident.unraw().to_string(), errors.len());
     let mut lower = Lower::new(rules, name.clone(), errors);
+    lower.type_parameters = outer.type_params().chain(sig.generics.type_params()).map(|p| p.ident.unraw().to_string()).collect();
     let params = lower.parameters(sig);
     let text = match native {
         Some(reason) => format!("(native {name} {} {})", sexp::names(&params), sexp::quoted(reason)),
-        None => format!("(fn {name} {} {})", sexp::names(&params), lower.block(body)),
+        None => format!("(fn {name} {} {})", sexp::names(&params), lower.body(sig, &params, body)),
     };
+    let is_too_deep = lower.is_too_deep;
     let mut lowered = Lowered { text, helpers: lower.helpers, builtins: lower.builtins, calls: lower.calls, errors: 0 };
-    if sexp::depth(&lowered.text) > MAX_DEPTH {
+    if is_too_deep || sexp::depth(&lowered.text) > MAX_DEPTH {
         let help = "give inner parts names with `let`, or put them into `#[pure]` functions";
         errors.add(&sig.ident, format!("`{name}` has expressions that are nested more than {MAX_DEPTH} deep"), help);
     }
@@ -132,6 +142,8 @@ pub fn function(sig: &Signature, body: &Block, native: Option<&str>, rules: &Rul
 
 /// How deep the lists of a text may nest: as deep as its parsers allow.
 const MAX_DEPTH: usize = 200;
+/// How deep this pass recurses. Parentheses and references count here, but leave no list in the text.
+const MAX_RECURSION: usize = 2 * MAX_DEPTH;
 
 /// What is known of a variable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -159,6 +171,12 @@ struct Lower<'a> {
     helpers: Vec<Path>,
     builtins: Vec<(Path, String)>,
     calls: Vec<String>,
+    /// The type parameters of the function and of its `impl`.
+    type_parameters: Vec<String>,
+    /// How many expressions enclose the current one.
+    depth: usize,
+    /// Whether an expression was skipped at [`MAX_RECURSION`].
+    is_too_deep: bool,
 }
 
 /// Stands where an error was found, so that the pass can go on.
@@ -166,7 +184,39 @@ const HOLE: &str = "(unit)";
 
 impl<'a> Lower<'a> {
     fn new(rules: &'a Rules, own: String, errors: &'a mut Errors) -> Self {
-        Lower { rules, own, errors, scope: vec![], floor: 0, helpers: vec![], builtins: vec![], calls: vec![] }
+        Lower {
+            rules,
+            own,
+            errors,
+            scope: vec![],
+            floor: 0,
+            helpers: vec![],
+            builtins: vec![],
+            calls: vec![],
+            type_parameters: vec![],
+            depth: 0,
+            is_too_deep: false,
+        }
+    }
+
+    /// The body of a function. The types in its signature are ascribed, unless a trait of the language or a mark fixes them.
+    fn body(&mut self, sig: &Signature, names: &[String], body: &Block) -> String {
+        let mut text = self.block(body);
+        if matches!(self.rules.item, Item::Process | Item::Round) || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked) {
+            return text;
+        }
+        let at = body.brace_token.span.open();
+        if let ReturnType::Type(_, ty) = &sig.output {
+            text = self.ascribe(ty, at, text);
+        }
+        for (k, (name, input)) in names.iter().zip(&sig.inputs).enumerate().rev() {
+            let FnArg::Typed(typed) = input else { continue };
+            // Of several parameters called `_`, the IR can refer to the last only.
+            if !names[k + 1..].contains(name) {
+                text = self.ascribe_variable(name, &typed.ty, at, text);
+            }
+        }
+        text
     }
 
     /// The names of the parameters; they enter the scope.
@@ -194,7 +244,7 @@ impl<'a> Lower<'a> {
     fn parameter_name(&mut self, pat: &Pat) -> String {
         match pat {
             Pat::Wild(_) => "_".to_string(),
-            Pat::Ident(ident) if ident.subpat.is_none() && ident.by_ref.is_none() => self.name(&ident.ident),
+            Pat::Ident(ident) if ident.subpat.is_none() && ident.by_ref.is_none() => self.variable_name(&ident.ident),
             other => {
                 let help = "give it a name and write `let (a, b) = name;` in the body";
                 self.errors.add(other, "a pattern as a parameter is outside the subset", help);
@@ -206,6 +256,8 @@ impl<'a> Lower<'a> {
     fn parameter_kind(&mut self, pat: &Pat, ty: &Type) -> Variable {
         let mutable = matches!(pat, Pat::Ident(ident) if ident.mutability.is_some());
         match ty {
+            Type::Paren(ty) => self.parameter_kind(pat, &ty.elem),
+            Type::Group(ty) => self.parameter_kind(pat, &ty.elem),
             Type::Reference(reference) if reference.mutability.is_some() => {
                 if self.rules.item != Item::Round {
                     self.errors.add(ty, "a function that changes its argument is not pure", "take `&T` and return the new value");
@@ -220,6 +272,15 @@ impl<'a> Lower<'a> {
     /// The text of a name.
     fn name(&self, ident: &Ident) -> String {
         ident.unraw().to_string()
+    }
+
+    /// The text of a new variable's name.
+    fn variable_name(&mut self, ident: &Ident) -> String {
+        let name = self.name(ident);
+        if matches!(name.as_str(), "true" | "false") {
+            self.errors.add(ident, format!("a variable called `{name}` is outside the subset"), "choose another name");
+        }
+        name
     }
 
     /// Runs `f`; if it reports an error, the variables that it brought into scope are unknown.

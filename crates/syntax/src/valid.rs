@@ -3,12 +3,14 @@
 
 use crate::errors::Errors;
 use crate::lower::builtins;
+use crate::parse::attrs::KnownAttributes;
 use crate::parse::marks::{Mark, MarkKind};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::{FnArg, Ident, ItemImpl, Path, Signature, Type};
+use syn::visit::Visit;
+use syn::{FnArg, Ident, ImplItem, ItemImpl, Path, Signature, Type};
 
 /// The trait of `impl Trait for ..` if its last segment is `name`; otherwise an error that says where the attribute belongs.
 pub fn implements<'a>(item: &'a ItemImpl, name: &str, help: &str, errors: &mut Errors) -> Option<&'a Path> {
@@ -21,6 +23,21 @@ pub fn implements<'a>(item: &'a ItemImpl, name: &str, help: &str, errors: &mut E
         None => {
             errors.add(&item.self_ty, format!("this is not an implementation of `{name}`"), help);
             None
+        }
+    }
+}
+
+/// Reports the members of an `impl` that the tools cannot read, and the attributes that remain after those of the language were taken off.
+pub(crate) fn members(item: &ItemImpl, errors: &mut Errors) {
+    KnownAttributes(errors).visit_item_impl(item);
+    for member in &item.items {
+        match member {
+            ImplItem::Fn(_) | ImplItem::Type(_) | ImplItem::Const(_) => {}
+            ImplItem::Macro(call) if call.mac.path.is_ident("standard") => {
+                let help = "move it into a `#[problem]` trait, or write the property as a marked function";
+                errors.add(&call.mac, "`standard!` belongs in a problem", help);
+            }
+            other => errors.add(other, "the tools cannot read this member of the `impl`", "write the code that it expands to"),
         }
     }
 }

@@ -2,17 +2,19 @@
 //! `#[spec(Consensus)]`; the others are methods that each algorithm gives by `#[pure] impl Consensus for ..`.
 
 use super::spec::register;
-use super::{problem_marker, with_item};
+use super::{names, problem_marker, with_item, with_supertraits};
 use heardof_syntax::items;
+use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
 use syn::ext::IdentExt;
-use syn::parse_quote;
+use syn::{ItemTrait, Path, TraitItem, parse_quote};
 
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         let items::Problem { mut item, marked } = items::problem(&args, item, errors)?;
+        let checks = names::checks(Owner::Trait(&item), marked.iter().map(|m| &m.text), errors);
         let (ident, name) = (item.ident.clone(), item.ident.unraw().to_string());
         let registered: Vec<TokenStream> = marked
             .iter()
@@ -30,13 +32,43 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 ::heardof::__private::std::vec![#(#registered),*]
             }
         });
+        item.items.push(inherited(&item));
         let marker = problem_marker(&ident.into()).to_token_stream();
         let (visibility, about) = (&item.vis, format!("Stands for the problem `{name}` in `MethodsOf`."));
         Ok(quote! {
             #item
+            #checks
             #[doc = #about]
             #[doc(hidden)]
             #visibility struct #marker;
         })
     })
+}
+
+/// The function that returns the specification functions of a problem and of its supertraits.
+///
+/// A macro cannot tell which supertraits are problems. A function of a bound takes precedence over one of another trait in scope, so a
+/// local trait supplies an empty list for the others.
+fn inherited(problem: &ItemTrait) -> TraitItem {
+    let (ident, own) = (&problem.ident, with_supertraits(&Path::from(problem.ident.clone())));
+    let specs = |of: TokenStream| quote!(::heardof::__private::std::vec::Vec<::heardof::__private::Spec<#of>>);
+    let (of_self, sized) = (specs(quote!(Self)), quote!(::heardof::__private::std::marker::Sized));
+    let lists = items::supertraits(problem).into_iter().map(|supertrait| match with_supertraits(supertrait) {
+        function if function == own => quote!(<Self as #supertrait>::#function()),
+        function => quote!({
+            #[allow(dead_code, non_snake_case)]
+            trait __NoProblem: ::heardof::__private::Process {
+                fn #function() -> #of_self { ::heardof::__private::std::vec![] }
+            }
+            impl<__P: ::heardof::__private::Process> __NoProblem for __P {}
+            Self::#function()
+        }),
+    });
+    parse_quote! {
+        #[doc(hidden)]
+        #[allow(non_snake_case)]
+        fn #own() -> #of_self where Self: #sized {
+            ::heardof::__private::concatenated([<Self as #ident>::__heardof_specs(), #(#lists),*])
+        }
+    }
 }

@@ -1,7 +1,8 @@
 //! `#[process] impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, and the generic parameters.
 
-use super::{source, with_item};
+use super::{names, source, with_item};
 use heardof_syntax::items::{self, TypeParameter};
+use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::quote;
 
@@ -14,9 +15,11 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             .map(|TypeParameter { ident, name, bounds }| quote!((#name, #bounds, <#ident as ::heardof::__private::Value>::sort())));
         let (generics, _, bounds) = item.generics.split_for_impl();
         let ty = &item.self_ty;
+        let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         Ok(quote! {
             #item
+            #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::ProcessText for #ty #bounds {
                 fn source() -> ::heardof::__private::Source { #source }

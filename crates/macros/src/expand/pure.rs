@@ -1,9 +1,10 @@
 //! `#[pure]`: on a free function, a helper that every body may call; on `impl Problem for P`, the methods that the problem asks for.
 
-use super::{problem_marker, source, with_item};
+use super::{names, problem_marker, source, with_item};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Helper, Methods, Pure};
 use heardof_syntax::lower::hidden_name;
+use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
@@ -20,11 +21,13 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 }
 
 fn of_helper(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream {
+    let checks = names::checks(Owner::Function(item), [function], errors);
     let source = source([function], errors);
     let (hidden, name) = (hidden_name(&item.sig.ident), item.sig.ident.unraw().to_string());
     let doc = format!("The text of `{name}`.");
     quote! {
         #item
+        #checks
         #[doc = #doc]
         #[doc(hidden)]
         pub fn #hidden() -> ::heardof::__private::Source { #source }
@@ -35,9 +38,11 @@ fn of_methods(Methods { item, problem, functions }: &Methods, errors: &Errors) -
     let marker = problem_marker(problem);
     let (generics, _, bounds) = item.generics.split_for_impl();
     let ty = &item.self_ty;
+    let checks = names::checks(Owner::Impl(item), functions, errors);
     let source = source(functions, errors);
     quote! {
         #item
+        #checks
         #[automatically_derived]
         impl #generics ::heardof::__private::MethodsOf<#marker> for #ty #bounds {
             fn source() -> ::heardof::__private::Source { #source }

@@ -1,8 +1,9 @@
 //! `#[round] impl Round<P> for R`: the text of `send`, `update` and `ready`; and `MAY_BLOCK`, where the text shows that no node ever has
 //! to wait in this round without limit. Without the attribute it is true, which costs memory and changes nothing else.
 
-use super::{source, with_item};
+use super::{names, source, with_item};
 use heardof_syntax::items;
+use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::parse_quote;
@@ -11,6 +12,7 @@ use syn::parse_quote;
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         let items::Round { mut item, path, functions, doc, may_block } = items::round(&args, item, errors)?;
+        let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         if errors.is_empty() && !may_block {
             item.items.push(parse_quote!(
@@ -21,6 +23,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let (ty, process) = (&item.self_ty, path.segments.last().map(|s| &s.arguments));
         Ok(quote! {
             #item
+            #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::RoundText #process for #ty #bounds {
                 fn source() -> ::heardof::__private::Source { #source }

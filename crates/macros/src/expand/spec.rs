@@ -1,9 +1,10 @@
 //! `#[spec(Consensus)] impl P { .. }`: the specification of an algorithm. Marked functions are registered with their native code and
 //! their text; unmarked ones are helpers that the marked ones call as `Self::name(..)`.
 
-use super::{problem_marker, source, with_item};
+use super::{names, problem_marker, source, with_item, with_supertraits};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Marked};
+use heardof_syntax::mentions::Owner;
 use heardof_syntax::parse::marks::MarkKind;
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
@@ -20,10 +21,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             register(m, None, &quote_spanned!(function.span()=> Self::#function), errors)
         });
         let specs = specs_body(&problems, registered);
-        let rounds = marked
-            .iter()
-            .flat_map(|m| m.mark.kind.rounds())
-            .map(|round| quote_spanned!(round.span()=> ::heardof::__private::is_round::<Self, #round>();));
+        let checks = names::checks(Owner::Impl(&item), marked.iter().map(|m| &m.text).chain(&helpers), errors);
         let helpers = (!helpers.is_empty()).then(|| source(&helpers, errors));
         let methods = problems.iter().map(|problem| {
             let marker = problem_marker(problem);
@@ -35,9 +33,10 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let ty = &item.self_ty;
         Ok(quote! {
             #item
+            #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::Specified for #ty #bounds {
-                fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #(#rounds)* #specs }
+                fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #specs }
                 fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::std::vec![#(#sources),*] }
                 fn problems() -> ::heardof::__private::std::vec::Vec<&'static str> { ::heardof::__private::std::vec![#(#names),*] }
                 fn heardof_text() -> ::heardof::__private::std::option::Option<::heardof::__private::Algorithm> {
@@ -52,8 +51,13 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 
 fn specs_body(problems: &[Path], registered: impl Iterator<Item = TokenStream>) -> TokenStream {
     let inherited = problems.iter().map(|problem| quote_spanned!(problem.span()=> <Self as #problem>::__heardof_specs()));
+    let required = problems.iter().map(|problem| {
+        let function = with_supertraits(problem);
+        quote_spanned!(problem.span()=> <Self as #problem>::#function())
+    });
+    let vec = quote!(::heardof::__private::std::vec!);
     quote! {
-        ::heardof::__private::specs(::heardof::__private::std::vec![#(#inherited),*], ::heardof::__private::std::vec![#(#registered),*])
+        ::heardof::__private::specs(#vec[#(#inherited),*], #vec[#(#required),*], #vec[#(#registered),*])
     }
 }
 
@@ -80,8 +84,8 @@ pub fn register(marked: &Marked, problem: Option<&str>, path: &TokenStream, erro
 /// The mark as a value of the core's `SpecKind`.
 fn kind(kind: &MarkKind) -> TokenStream {
     let rounds = |paths: &[Path]| {
-        let names = paths.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string());
-        quote!(::heardof::__private::std::vec![#(::heardof::__private::std::string::String::from(#names)),*])
+        let names = paths.iter().map(|round| quote_spanned!(round.span()=> ::heardof::__private::round_name::<Self, #round>()));
+        quote!(::heardof::__private::std::vec![#(#names),*])
     };
     let variant = match kind {
         MarkKind::Initial => quote!(Initial),

@@ -3,7 +3,7 @@
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
 use crate::lower::{self, Item as Place, Lowered, Rules, Sibling};
-use crate::parse::attrs::{NoCfg, take_native};
+use crate::parse::attrs::{KnownAttributes, NoCfg, take_native};
 use crate::valid;
 use proc_macro2::TokenStream;
 use std::collections::BTreeMap;
@@ -61,6 +61,7 @@ fn helper(mut item: ItemFn, errors: &mut Errors) -> Helper {
         let help = "write a free function, or put the method without a mark into the `#[spec]` block";
         errors.add(receiver, "`#[pure]` is for free functions", help);
     }
+    KnownAttributes(errors).visit_item_fn(&item);
     valid::free_name(&item.sig.ident, false, errors);
     let function = lower::function(&item.sig, &item.block, native.as_deref(), &Rules::of(Place::Helper), errors);
     Helper { item, function }

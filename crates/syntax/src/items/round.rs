@@ -7,6 +7,7 @@ use crate::parse::attrs::{NoCfg, doc, take_native};
 use crate::valid;
 use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
+use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{ImplItem, Item, ItemImpl, Path};
 
@@ -46,7 +47,7 @@ pub fn round(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Round>
 fn may_block(item: &ItemImpl, functions: &[Lowered]) -> bool {
     let said = item.items.iter().any(|part| matches!(part, ImplItem::Const(_)));
     let ready = item.items.iter().find_map(|part| match part {
-        ImplItem::Fn(f) if f.sig.ident == "ready" => Some(&f.block),
+        ImplItem::Fn(f) if f.sig.ident.unraw() == "ready" => Some(&f.block),
         _ => None,
     });
     let Some(ready) = ready else { return said };

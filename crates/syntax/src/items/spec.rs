@@ -5,7 +5,7 @@
 use super::{Read, standard, wrong_item};
 use crate::errors::Errors;
 use crate::lower::{self, Item as Place, Lowered, Rules, Sibling};
-use crate::parse::attrs::{NoCfg, doc, take_native};
+use crate::parse::attrs::{KnownAttributes, NoCfg, doc, take_native};
 use crate::parse::marks::{Mark, Taken, take_mark};
 use crate::valid;
 use proc_macro2::TokenStream;
@@ -14,7 +14,10 @@ use syn::ext::IdentExt;
 use syn::parse::Parser;
 use syn::punctuated::Punctuated;
 use syn::visit::Visit;
-use syn::{Attribute, Block, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token, TraitItem};
+use syn::{
+    Attribute, Block, Generics, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token, TraitItem, Type, TypeParamBound,
+    WherePredicate,
+};
 
 const SPEC: &str = "write it above `impl State { .. }`, with the problems solved: `#[spec(Consensus)]`";
 const PROBLEM: &str = "write it above `pub trait Name: Process { .. }`";
@@ -112,11 +115,12 @@ pub fn spec(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Spec> {
             parts.push(Part { native: part.native.or(native.clone()), ..part });
         }
     }
+    valid::members(&item, errors);
     let rules = Rules { item: Place::Spec, siblings: siblings(&parts) };
     for part in parts.iter().filter(|p| !p.marked) {
         valid::free_name(&part.sig.ident, part.sig.receiver().is_some(), errors);
     }
-    let texts = texts(&parts, |_| true, &rules, errors);
+    let texts = texts(&item.generics, &parts, |_| true, &rules, errors);
     let calls: Vec<(Ident, Vec<String>)> =
         parts.iter().zip(&texts).filter(|(p, _)| !p.marked).map(|(p, t)| (p.sig.ident.clone(), t.calls.clone())).collect();
     valid::no_cycles(&calls, errors);
@@ -134,10 +138,10 @@ fn problems(args: &TokenStream, errors: &mut Errors) -> Vec<Path> {
     }
 }
 
-fn texts(parts: &[Part], wanted: impl Fn(&Part) -> bool, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
+fn texts(generics: &Generics, parts: &[Part], wanted: impl Fn(&Part) -> bool, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
     let text = |p: &Part| {
         let body = p.body.as_ref().filter(|_| wanted(p));
-        body.map(|b| lower::function(&p.sig, b, p.native.as_deref(), rules, errors)).unwrap_or_default()
+        body.map(|b| lower::member(generics, &p.sig, b, p.native.as_deref(), rules, errors)).unwrap_or_default()
     };
     parts.iter().map(text).collect()
 }
@@ -184,10 +188,27 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         }
         parts.push(part);
     }
+    KnownAttributes(errors).visit_item_trait(&item);
+    for member in item.items.iter().filter(|member| !matches!(member, TraitItem::Fn(_) | TraitItem::Type(_) | TraitItem::Const(_))) {
+        errors.add(member, "the tools cannot read this member of a problem", "write the code that it expands to");
+    }
     let rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
-    let texts = texts(&parts, |p| p.marked, &rules, errors);
+    let texts = texts(&item.generics, &parts, |p| p.marked, &rules, errors);
     let (marked, _) = sorted(parts, texts);
     Ok(Problem { item, marked })
+}
+
+/// The supertraits of a trait, including those in `where Self: ..`.
+pub fn supertraits(item: &ItemTrait) -> Vec<&Path> {
+    let predicates = item.generics.where_clause.iter().flat_map(|clause| &clause.predicates);
+    let of_self = predicates.filter_map(|predicate| match predicate {
+        WherePredicate::Type(predicate) if matches!(&predicate.bounded_ty, Type::Path(ty) if ty.path.is_ident("Self")) => {
+            Some(&predicate.bounds)
+        }
+        _ => None,
+    });
+    let bounds = item.supertraits.iter().chain(of_self.flatten());
+    bounds.filter_map(|bound| if let TypeParamBound::Trait(bound) = bound { Some(&bound.path) } else { None }).collect()
 }
 
 fn of_a_problem(mark: &Mark, sig: &Signature, has_body: bool, errors: &mut Errors) -> bool {

@@ -38,14 +38,26 @@ pub struct StateField {
 /// Reads the type below `#[derive(State)]`; `None` if it is not even a value.
 pub fn state(input: &DeriveInput, errors: &mut Errors) -> Option<State> {
     let shape = Shape::new(input, errors)?;
+    misplaced(&input.attrs, ["output", "ghost"], "a field", errors);
     let parameters = associated(&input.attrs, "parameters", "Thresholds", errors);
     let request = associated(&input.attrs, "requests", "Command", errors);
     Some(State { shape, parameters, request, fields: fields(input, errors), doc: doc(&input.attrs) })
 }
 
+fn is_called(attr: &Attribute, name: &str) -> bool {
+    attr.path().get_ident().is_some_and(|ident| ident.unraw() == name)
+}
+
+/// Reports attributes of the derive that rustc accepts here, and that would have no effect.
+fn misplaced(attrs: &[Attribute], names: [&str; 2], place: &str, errors: &mut Errors) {
+    for attr in attrs.iter().filter(|attr| names.iter().any(|name| is_called(attr, name))) {
+        errors.add(attr, format!("this attribute belongs on {place}"), "move it there");
+    }
+}
+
 fn associated(attrs: &[Attribute], name: &str, example: &str, errors: &mut Errors) -> Type {
     let mut found: Option<Type> = None;
-    for attr in attrs.iter().filter(|attr| attr.path().is_ident(name)) {
+    for attr in attrs.iter().filter(|attr| is_called(attr, name)) {
         if found.is_some() {
             errors.add(attr, format!("a second `#[{name}]`"), "put all of them into one struct with `#[derive(Data)]`");
         }
@@ -81,6 +93,7 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
     };
     let mut out = vec![];
     for field in fields {
+        misplaced(&field.attrs, ["parameters", "requests"], "the struct", errors);
         let output = marked(&field.attrs, "output", errors);
         let ghost = marked(&field.attrs, "ghost", errors);
         if output && ghost {
@@ -94,7 +107,7 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
 }
 
 fn marked(attrs: &[Attribute], name: &str, errors: &mut Errors) -> bool {
-    let mut found = attrs.iter().filter(|attr| attr.path().is_ident(name));
+    let mut found = attrs.iter().filter(|attr| is_called(attr, name));
     let Some(first) = found.next() else { return false };
     if !matches!(first.meta, Meta::Path(_)) {
         errors.add(first, format!("`#[{name}]` takes no arguments"), format!("write `#[{name}]`"));

@@ -49,7 +49,15 @@ impl Lower<'_> {
         // A pattern that takes the state apart reads it; a name for the whole of it would be a second way to change it.
         let whole = matches!(local.pat, Pat::Ident(_) | Pat::Type(_));
         let [value, pattern] = self.suspect(|lower| {
-            let value = if whole { lower.value(&init.expr) } else { lower.read(&init.expr) };
+            let at = local.let_token.span;
+            let value = if whole { lower.value(&init.expr) } else { lower.scrutinee(&init.expr, [&local.pat].into_iter(), at) };
+            let value = match &local.pat {
+                Pat::Type(typed) => {
+                    let value = lower.matched([&*typed.pat], at, value);
+                    lower.ascribe(&typed.ty, at, value)
+                }
+                _ => value,
+            };
             [value, lower.pattern(&local.pat)]
         });
         list("let", local.let_token.span, [pattern, value])
@@ -91,7 +99,7 @@ impl Lower<'_> {
                 Ok(list("field", e.dot_token.span, [base, member(&e.member)]))
             }
             Expr::Unary(e) if matches!(e.op, UnOp::Deref(_)) => match self.root(strip(&e.expr)) {
-                Some((name, Variable::Reference | Variable::Unknown, _)) => Ok(name),
+                Some((_, Variable::Reference | Variable::Unknown, _)) => self.try_place(&e.expr),
                 _ => Err(reject::place("an assignment through a reference is outside the subset")),
             },
             Expr::Index(_) => Err(reject::place("an assignment to an element is outside the subset")),
@@ -109,7 +117,7 @@ impl Lower<'_> {
     }
 
     /// The variable that `e` is.
-    fn root(&self, e: &Expr) -> Option<(String, Variable, usize)> {
+    pub(super) fn root(&self, e: &Expr) -> Option<(String, Variable, usize)> {
         let Expr::Path(path) = e else { return None };
         let k = self.variable(&self.name(path.path.get_ident()?))?;
         Some((self.scope[k].0.clone(), self.scope[k].1, k))

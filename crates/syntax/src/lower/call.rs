@@ -2,6 +2,7 @@
 
 use super::expr::strip;
 use super::names::{Name, classify};
+use super::types::{ascribed, names_a_type};
 use super::{HOLE, Item, Lower, Sibling, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, names, plain, quoted, tidy};
@@ -10,7 +11,7 @@ use quote::{ToTokens, format_ident};
 use syn::ext::IdentExt;
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprCall, ExprClosure, ExprMethodCall, ExprPath, Pat, Path, PathArguments, Token};
+use syn::{Expr, ExprCall, ExprClosure, ExprMethodCall, ExprPath, Pat, Path, PathArguments, ReturnType, Token};
 
 /// The hidden function that knows the text of the helper `name`.
 pub fn hidden_name(name: &syn::Ident) -> syn::Ident {
@@ -50,11 +51,14 @@ impl Lower<'_> {
             return HOLE.to_string();
         }
         match classify(path) {
-            Name::Some => list("variant", at, ["Some".to_string(), self.positional(&e.args)]),
+            Name::Some => {
+                let value = list("variant", at, ["Some".to_string(), self.positional(&e.args)]);
+                ascribed(&self.constructed("Option", &path.path), at, value)
+            }
             Name::Variant(name) => list("variant", at, [name, self.positional(&e.args)]),
             Name::Struct(name) => list("struct", at, [name, self.positional(&e.args)]),
             Name::Builtin(name) => self.builtin_call(e, path, &name),
-            Name::Own(name) => self.own_call(e, &name),
+            Name::Own(name) => self.own_call(e, path, &name),
             Name::Helper(name) => self.helper_call(e, path, &name),
             other => {
                 let (message, help) = reject::callee(&other);
@@ -87,14 +91,19 @@ impl Lower<'_> {
             }
             _ => self.shaped(name, &[shape], &e.args, e),
         };
-        match (name, parts.as_slice()) {
+        let call = match (name, parts.as_slice()) {
             ("broadcast_some", [message]) => broadcast_some(message, e.func.span()),
             _ => list("call", e.func.span(), [name.to_string()].into_iter().chain(parts)),
-        }
+        };
+        let ty = match name.split_once("::") {
+            Some((container, _)) => self.constructed(container, &path.path),
+            None => self.instantiated(&path.path),
+        };
+        ascribed(&ty, e.func.span(), call)
     }
 
     /// `Self::f(..)`: an unmarked function of the same block.
-    fn own_call(&mut self, e: &ExprCall, name: &str) -> String {
+    fn own_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         match self.rules.siblings.get(name) {
             Some(Sibling::Function) => self.calls.push(name.to_string()),
             Some(Sibling::Method) => {
@@ -116,8 +125,7 @@ impl Lower<'_> {
                 self.errors.add(&e.func, format!("`Self::{name}` is not known here"), help);
             }
         }
-        let parts = self.values(&e.args);
-        list("call", e.func.span(), [name.to_string()].into_iter().chain(parts))
+        self.user_call(e, path, name)
     }
 
     /// `f(..)`, `module::f(..)`: a `#[pure]` helper, whose text its hidden twin knows.
@@ -133,8 +141,14 @@ impl Lower<'_> {
         if !self.helpers.contains(&hidden) {
             self.helpers.push(hidden);
         }
-        let parts = self.values(&e.args);
-        list("call", e.func.span(), [name.to_string()].into_iter().chain(parts))
+        self.user_call(e, path, name)
+    }
+
+    /// The call of one of the user's functions. Its type arguments may decide the type of any argument, and of the result.
+    fn user_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
+        let (at, ty) = (e.func.span(), self.instantiated(&path.path));
+        let args = self.values(&e.args).into_iter().map(|arg| ascribed(&ty, at, arg));
+        ascribed(&ty, at, list("call", at, [name.to_string()].into_iter().chain(args)))
     }
 
     /// `x.m(a, b)`
@@ -150,7 +164,11 @@ impl Lower<'_> {
             self.errors.add(turbofish, "type arguments of a method are outside the subset", help);
         }
         let parts = match builtins::method(&name) {
-            Some(shapes) => self.shaped(&name, shapes, &e.args, &e.method),
+            Some(shapes) => {
+                // `unwrap_or` and its like return their argument, so a `&mut` parameter would get a second name.
+                e.args.iter().for_each(|arg| self.refuse_mutable_reference(arg));
+                self.shaped(&name, shapes, &e.args, &e.method)
+            }
             None => {
                 let count = self.errors.len();
                 self.own_method(e, &name);
@@ -229,13 +247,35 @@ impl Lower<'_> {
         let floor = std::mem::replace(&mut self.floor, self.scope.len());
         let parts = self.scoped(|lower| {
             let params: Vec<String> = e.inputs.iter().map(|p| lower.closure_parameter(p)).collect();
-            [names(params), lower.expr(&e.body)]
+            let mut body = lower.expr(&e.body);
+            if let ReturnType::Type(arrow, ty) = &e.output {
+                body = lower.ascribe(ty, arrow.spans[0], body);
+            }
+            for input in &e.inputs {
+                body = lower.ascribe_parameter(input, body);
+            }
+            [names(params), body]
         });
         self.floor = floor;
         list("lam", e.span(), parts)
     }
 
+    /// The IR keeps the spelling of a closure parameter's type. The ascription lets the reader resolve an alias in it.
+    fn ascribe_parameter(&mut self, parameter: &Pat, body: String) -> String {
+        let Pat::Type(typed) = parameter else { return body };
+        let pattern = if let Pat::Reference(reference) = &*typed.pat { &*reference.pat } else { &*typed.pat };
+        let Pat::Ident(name) = pattern else { return body };
+        self.ascribe_variable(&self.name(&name.ident), &typed.ty, typed.colon_token.span, body)
+    }
+
     fn closure_parameter(&mut self, pat: &Pat) -> String {
+        if names_a_type(pat) {
+            self.errors.add(
+                pat,
+                "a type inside the pattern of a parameter is outside the subset",
+                "write it behind the pattern: `|x: u8|`",
+            );
+        }
         match pat {
             Pat::Type(typed) => plain("typed", [self.pattern(&typed.pat), quoted(&tidy(typed.ty.to_token_stream()))]),
             Pat::Ident(ident) if ident.mutability.is_some() => {

@@ -1,13 +1,15 @@
 //! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
 
-use super::names::{Name, camel, classify, segments};
-use super::{HOLE, Lower, Variable, builtins, reject};
+use super::names::{Constructor, Name, classify, constructor};
+use super::types::{INTEGERS, ascribed, unsupported_number};
+use super::{HOLE, Lower, MAX_RECURSION, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, plain};
+use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{
-    Arm, BinOp, Expr, ExprBinary, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, Path, UnOp,
+    Arm, BinOp, Expr, ExprBinary, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, Path, QSelf, UnOp,
 };
 
 impl Lower<'_> {
@@ -33,7 +35,17 @@ impl Lower<'_> {
 
     /// Any expression, in the position of a statement.
     pub(super) fn expr(&mut self, e: &Expr) -> String {
-        let at = e.span();
+        if self.depth == MAX_RECURSION {
+            self.is_too_deep = true;
+            return HOLE.to_string();
+        }
+        self.depth += 1;
+        let text = self.by_kind(e);
+        self.depth -= 1;
+        text
+    }
+
+    fn by_kind(&mut self, e: &Expr) -> String {
         match e {
             Expr::Paren(e) => self.expr(&e.expr),
             Expr::Group(e) => self.expr(&e.expr),
@@ -56,10 +68,10 @@ impl Lower<'_> {
             Expr::Assign(e) => self.assign(e),
             Expr::Call(e) => self.call(e),
             Expr::MethodCall(e) => self.method_call(e),
-            Expr::Tuple(e) if e.elems.is_empty() => list("unit", at, [""; 0]),
+            Expr::Tuple(e) if e.elems.is_empty() => list("unit", e.span(), [""; 0]),
             Expr::Tuple(e) => {
                 let parts: Vec<String> = e.elems.iter().map(|e| self.value(e)).collect();
-                list("tuple", at, parts)
+                list("tuple", e.paren_token.span.open(), parts)
             }
             Expr::Struct(e) => self.structure(e),
             Expr::If(e) => self.conditional(e),
@@ -94,6 +106,7 @@ impl Lower<'_> {
     fn literal(&mut self, e: &ExprLit) -> String {
         match &e.lit {
             Lit::Bool(b) => b.value.to_string(),
+            Lit::Int(k) if INTEGERS.contains(&k.suffix()) => ascribed(k.suffix(), k.span(), self.number(k)),
             Lit::Int(k) => self.number(k),
             other => {
                 let (message, help) = reject::literal(other);
@@ -105,27 +118,35 @@ impl Lower<'_> {
 
     /// `17`, `17usize`, `0xff`
     pub(super) fn number(&mut self, k: &LitInt) -> String {
+        if !k.suffix().is_empty() && !INTEGERS.contains(&k.suffix()) {
+            let (message, help) = unsupported_number(k.suffix());
+            self.errors.add(k, message, help);
+        }
         match k.base10_parse::<u64>() {
-            Ok(value) if !matches!(k.suffix(), "f32" | "f64") => value.to_string(),
-            _ => {
+            Ok(value) => value.to_string(),
+            Err(_) => {
                 self.errors.add(k, "this is not a natural number of 64 bits", "numbers are 0 ..= 18446744073709551615");
                 HOLE.to_string()
             }
         }
     }
 
+    /// Reports `e` if it is the name of a `&mut` parameter.
+    pub(super) fn refuse_mutable_reference(&mut self, e: &Expr) {
+        if let Some((name, Variable::Reference, _)) = self.root(strip(e)) {
+            let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
+            self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
+        }
+    }
+
     fn path(&mut self, e: &ExprPath) -> String {
         let name = e.path.get_ident().map(|i| self.name(i));
         if let Some(k) = name.as_ref().and_then(|n| self.variable(n)) {
-            let (name, variable) = self.scope[k].clone();
-            if variable == Variable::Reference {
-                let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
-                self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
-            }
-            return name;
+            self.refuse_mutable_reference(&Expr::Path(e.clone()));
+            return self.scope[k].0.clone();
         }
         match classify(e) {
-            Name::None => list("variant", e.span(), ["None", "()"]),
+            Name::None => ascribed(&self.constructed("Option", &e.path), e.span(), list("variant", e.span(), ["None", "()"])),
             Name::Variant(name) => list("variant", e.span(), [name.as_str(), "()"]),
             Name::Struct(name) => list("struct", e.span(), [name.as_str(), "()"]),
             other => {
@@ -188,7 +209,7 @@ impl Lower<'_> {
                 list("op", and.spans[0], parts)
             }
             Expr::Let(e) => {
-                let value = self.read(&e.expr);
+                let value = self.scrutinee(&e.expr, [&*e.pat].into_iter(), e.let_token.span);
                 let pattern = self.pattern(&e.pat);
                 list("letc", e.let_token.span, [pattern, value])
             }
@@ -197,14 +218,23 @@ impl Lower<'_> {
     }
 
     fn matching(&mut self, e: &ExprMatch) -> String {
-        let mut parts = vec![self.read(&e.expr)];
+        let mut parts = vec![self.scrutinee(&e.expr, e.arms.iter().map(unguarded), e.match_token.span)];
         parts.extend(e.arms.iter().map(|arm| self.scoped(|lower| lower.arm(arm))));
         list("match", e.match_token.span, parts)
     }
 
+    /// A value that is matched against patterns. A `&mut` parameter may be taken apart, but `mut q` would be a second way to change it.
+    pub(super) fn scrutinee<'p>(&mut self, e: &Expr, patterns: impl Iterator<Item = &'p Pat> + Clone, at: Span) -> String {
+        let value = if patterns.clone().any(binds_whole_mutably) { self.value(e) } else { self.read(e) };
+        self.matched(patterns, at, value)
+    }
+
     fn arm(&mut self, arm: &Arm) -> String {
         let mut parts = match &arm.pat {
-            Pat::Guard(guarded) => vec![self.pattern(&guarded.pat), self.value(&guarded.guard)],
+            Pat::Guard(guarded) => {
+                self.guard_runs_once(&guarded.pat, &guarded.guard);
+                vec![self.pattern(&guarded.pat), self.value(&guarded.guard)]
+            }
             pattern => vec![self.pattern(pattern)],
         };
         parts.push(self.expr(&arm.body));
@@ -213,7 +243,7 @@ impl Lower<'_> {
 
     /// `Self { .. }`, `Leader { first: q }`, `Faults::Value { at_most: k }`
     fn structure(&mut self, e: &ExprStruct) -> String {
-        let name = self.type_name(&e.path);
+        let name = self.type_name(e.qself.as_ref(), &e.path);
         if name == "Self" && !self.rules.item.self_is_state() {
             self.errors.add(&e.path, "`Self` is not the state here", "write the name of the state");
         }
@@ -229,23 +259,39 @@ impl Lower<'_> {
         }
     }
 
-    /// `Leader`, `Self`, `Faults::Value`: the last segment, or two where both are in camel case.
-    pub(super) fn type_name(&mut self, path: &Path) -> String {
-        let names = segments(path);
-        match names.as_slice() {
-            [.., owner, name] if owner == "Self" => {
-                self.errors.add(path, "a variant of `Self` is outside the subset", "write the name of the enum");
-                format!("Self::{name}")
+    /// The name of a struct or a variant in the IR: `Leader`, `Self`, `Faults::Value`, `Some`.
+    pub(super) fn type_name(&mut self, qself: Option<&QSelf>, path: &Path) -> String {
+        if let Some(qself) = qself {
+            self.errors.add(&qself.ty, "a qualified path is outside the subset", "write the name of the type");
+        }
+        match constructor(path) {
+            Constructor::Struct(name) => name,
+            variant => {
+                if matches!(&variant, Constructor::Variant(owner, _) if owner == "Self") {
+                    self.errors.add(path, "a variant of `Self` is outside the subset", "write the name of the enum");
+                }
+                variant.variant().unwrap_or_default()
             }
-            [.., owner, name] if camel(owner) && camel(name) => format!("{owner}::{name}"),
-            [.., name] => name.clone(),
-            [] => String::new(),
         }
     }
 }
 
+fn unguarded(arm: &Arm) -> &Pat {
+    if let Pat::Guard(guarded) = &arm.pat { &guarded.pat } else { &arm.pat }
+}
+
+/// Whether a pattern binds the whole value to a `mut` variable.
+fn binds_whole_mutably(pattern: &Pat) -> bool {
+    match pattern {
+        Pat::Ident(name) => name.mutability.is_some() || name.subpat.as_ref().is_some_and(|(_, inner)| binds_whole_mutably(inner)),
+        Pat::Paren(inner) => binds_whole_mutably(&inner.pat),
+        Pat::Or(alternatives) => alternatives.cases.iter().any(binds_whole_mutably),
+        _ => false,
+    }
+}
+
 /// The expression without parentheses.
-pub(super) fn strip(e: &Expr) -> &Expr {
+pub(crate) fn strip(e: &Expr) -> &Expr {
     match e {
         Expr::Paren(e) => strip(&e.expr),
         Expr::Group(e) => strip(&e.expr),

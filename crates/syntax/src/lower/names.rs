@@ -62,6 +62,42 @@ pub fn segments(path: &Path) -> Vec<String> {
     path.segments.iter().map(|s| s.ident.unraw().to_string()).collect()
 }
 
+/// What the path of a struct or a variant stands for.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Constructor {
+    /// `Some`
+    Some,
+    /// `None`
+    None,
+    /// The name of an enum, and the name of its variant.
+    Variant(String, String),
+    /// The name of a struct, or `Self`.
+    Struct(String),
+}
+
+impl Constructor {
+    /// The name of a variant in the IR.
+    pub(super) fn variant(&self) -> Option<String> {
+        match self {
+            Constructor::Some => Some("Some".to_string()),
+            Constructor::None => Some("None".to_string()),
+            Constructor::Variant(owner, name) => Some(format!("{owner}::{name}")),
+            Constructor::Struct(_) => None,
+        }
+    }
+}
+
+/// A path is a variant if its last two segments are in camel case.
+pub fn constructor(path: &Path) -> Constructor {
+    match segments(path).as_slice() {
+        [.., owner, name] if owner != "Option" && camel(owner) && camel(name) => Constructor::Variant(owner.clone(), name.clone()),
+        [.., name] if name == "Some" => Constructor::Some,
+        [.., name] if name == "None" => Constructor::None,
+        names => Constructor::Struct(names.last().cloned().unwrap_or_default()),
+    }
+}
+
 /// What an expression path stands for. Variables are not considered here.
 pub fn classify(e: &ExprPath) -> Name {
     if e.qself.is_some() {

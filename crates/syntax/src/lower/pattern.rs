@@ -5,7 +5,7 @@ use super::{Lower, Variable};
 use crate::errors::NATIVE;
 use crate::sexp::{named, plain};
 use quote::ToTokens;
-use syn::{Lit, Pat, PatIdent, PatStruct, PatTupleStruct, Path};
+use syn::{Lit, Pat, PatIdent, PatStruct, PatTupleStruct, Path, QSelf};
 
 impl Lower<'_> {
     /// A pattern; what it binds enters the scope.
@@ -32,7 +32,7 @@ impl Lower<'_> {
             Pat::TupleStruct(p) => self.tuple_struct(p),
             Pat::Struct(p) => self.struct_pattern(p),
             Pat::Path(p) => {
-                let name = self.variant_name(&p.path);
+                let name = self.variant_name(p.qself.as_ref(), &p.path);
                 plain("pv", [name, "()".to_string()])
             }
             Pat::Or(p) => {
@@ -56,7 +56,7 @@ impl Lower<'_> {
 
     /// `x`, `mut x`, `ref x`, `x @ pat`, `None`
     fn binder(&mut self, p: &PatIdent) -> String {
-        let name = self.name(&p.ident);
+        let name = self.variable_name(&p.ident);
         if name == "None" {
             return plain("pv", ["None", "()"]);
         }
@@ -77,7 +77,7 @@ impl Lower<'_> {
 
     /// `Some(p)`, `Kind::A(p, _)`, `Wrapper(p)`
     fn tuple_struct(&mut self, p: &PatTupleStruct) -> String {
-        let name = self.type_name(&p.path);
+        let name = self.type_name(p.qself.as_ref(), &p.path);
         let count = p.elems.len();
         let mut fields = vec![];
         for (k, elem) in p.elems.iter().enumerate() {
@@ -88,12 +88,12 @@ impl Lower<'_> {
             }
         }
         let head = if name == "Some" || name.contains("::") { "pv" } else { "ps" };
-        plain(head, [normal(&name), named(fields)])
+        plain(head, [name, named(fields)])
     }
 
     /// `Thresholds { t, e: limit, .. }`, `Faults::Value { at_most }`
     fn struct_pattern(&mut self, p: &PatStruct) -> String {
-        let name = self.type_name(&p.path);
+        let name = self.type_name(p.qself.as_ref(), &p.path);
         if name == "Self" && !self.rules.item.self_is_state() {
             self.errors.add(&p.path, "`Self` is not the state here", "write the name of the state");
         }
@@ -102,24 +102,15 @@ impl Lower<'_> {
         plain(head, [name, named(fields)])
     }
 
-    fn variant_name(&mut self, path: &Path) -> String {
-        let name = self.type_name(path);
-        if !name.contains("::") {
+    fn variant_name(&mut self, qself: Option<&QSelf>, path: &Path) -> String {
+        let name = self.type_name(qself, path);
+        if name != "None" && !name.contains("::") {
             self.errors.add(
                 path,
                 "this path is outside the subset as a pattern",
                 "write a variant, `Kind::Variant`; compare constants by `==`",
             );
         }
-        normal(&name)
-    }
-}
-
-/// `Option::Some` is `Some`.
-fn normal(name: &str) -> String {
-    match name {
-        "Option::Some" => "Some".to_string(),
-        "Option::None" => "None".to_string(),
-        other => other.to_string(),
+        name
     }
 }

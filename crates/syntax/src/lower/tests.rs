@@ -29,8 +29,8 @@ fn strip_places(text: &str) -> String {
     out
 }
 
-const ROUND: &str = "fn update(p: &mut X<V>, mailbox: &Mailbox<V>, ctx: &Context)";
-const SPEC: &str = "fn locked(s: &System<Self>, ho: &HeardOf<Self>, i: Pid, n: usize)";
+const ROUND: &str = "fn update<V>(p: &mut X<V>, mailbox: &Mailbox<V>, ctx: &Context)";
+const SPEC: &str = "fn locked<V>(s: &System<Self>, ho: &HeardOf<Self>, i: Pid, n: usize)";
 
 fn body_of(text: &str, name: &str, params: &str) -> String {
     let head = format!("(fn {name} ({params}) ");
@@ -63,7 +63,7 @@ fn refused(body: &str, message: &str) {
 #[test]
 fn values() {
     round("17", "17");
-    round("17usize", "17");
+    round("17usize", "(ascribe \"usize\" 17)");
     round("0xff", "255");
     round("1_000", "1000");
     round("true", "true");
@@ -99,7 +99,7 @@ fn operators() {
 fn structs_and_variants() {
     round("None", "(variant None ())");
     round("Option::None", "(variant None ())");
-    round("None::<V>", "(variant None ())");
+    round("None::<u8>", "(ascribe \"Option<u8>\" (variant None ()))");
     round("Some(p.x.clone())", "(variant Some ((0 (field p x))))");
     round("Option::Some(1)", "(variant Some ((0 1)))");
     round("Progress::Block", "(variant Progress::Block ())");
@@ -125,7 +125,8 @@ fn functions_of_the_language() {
     round("silent::<V>()", "(call silent)");
     round("implies(true, false)", "(call implies true false)");
     round("Set::new()", "(call Set::new)");
-    round("Set::<Pid>::new()", "(call Set::new)");
+    round("Set::<V>::new()", "(call Set::new)");
+    round("Set::<Slot>::new()", "(ascribe \"Set<Slot?>\" (call Set::new))");
     round("Set::of([1, 2])", "(call Set::of 1 2)");
     round("Map::on(&p.view, |_| 0)", "(call Map::on (field p view) (lam (_) 0))");
     round("Phase::new(0)", "(call Phase::new 0)");
@@ -166,7 +167,8 @@ fn statements() {
         "(block (let (ps Thresholds ((t t) (e f))) (method parameters ctx)) (op + t f))",
     );
     round("let X { x, .. } = p; x", "(block (let (ps X ((x x))) p) x)");
-    round("let a: usize = 1; a", "(block (let a 1) a)");
+    round("let a: usize = 1; a", "(block (let a (ascribe \"usize\" 1)) a)");
+    round("let a: &(Option<u8>, V, m::Slot<V>) = 1; a", "(block (let a (ascribe \"(Option<u8>, _, m::Slot<_>?)\" 1)) a)");
     round("p.seen.insert(1);", "(method insert (field p seen) 1)");
     round("p.known.insert(ctx.id(), 1);", "(method insert (field p known) (method id ctx) 1)");
     round("p.seen.remove(&1)", "(method remove (field p seen) 1)");
@@ -255,7 +257,7 @@ fn helpers_are_named() {
 #[test]
 fn places_are_those_of_operators_and_names() {
     let rules = Rules::of(Item::Helper);
-    let sig: Signature = parse_quote!(fn f(a: usize, _: usize));
+    let sig: Signature = parse_quote!(fn f<T>(a: T, _: T));
     let block: Block = syn::parse_str("{\n  a + a.min(2) }").expect("a block");
     let text = function(&sig, &block, None, &rules, &mut Errors::default()).text;
     assert_eq!(text, "(fn f (a _) (op@2:5 + a (method@2:9 min a 2)))");

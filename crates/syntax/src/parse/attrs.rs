@@ -4,7 +4,10 @@
 //! of the subset: its text is `(native send (p ctx) "why")`.
 
 use crate::errors::Errors;
+use crate::lower::builtins::nearest;
+use crate::parse::marks::MARKS;
 use proc_macro2::TokenStream;
+use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
@@ -68,12 +71,72 @@ fn missing_reason(tokens: &impl quote::ToTokens) -> syn::Error {
     syn::Error::new_spanned(tokens, message)
 }
 
+/// Whether this is `cfg` or `cfg_attr`.
+pub fn is_conditional(attr: &Attribute) -> bool {
+    attr.path().get_ident().is_some_and(|name| name.unraw() == "cfg" || name.unraw() == "cfg_attr")
+}
+
+/// Whether the attribute cannot change what an item means: documentation, lints, and hints for the compiler and its tools.
+pub fn is_inert(attr: &Attribute) -> bool {
+    const BUILT_IN: [&str; 12] = [
+        "doc",
+        "allow",
+        "warn",
+        "deny",
+        "forbid",
+        "expect",
+        "inline",
+        "must_use",
+        "deprecated",
+        "cold",
+        "track_caller",
+        "automatically_derived",
+    ];
+    const TOOLS: [&str; 4] = ["rustfmt", "clippy", "diagnostic", "rust_analyzer"];
+    let segments = &attr.path().segments;
+    let known: &[&str] = if segments.len() == 1 { &BUILT_IN } else { &TOOLS };
+    segments.first().is_some_and(|first| known.iter().any(|name| first.ident == name))
+}
+
+/// Whether the attribute ends with the name of a mark.
+pub fn is_mark(attr: &Attribute) -> bool {
+    attr.path().segments.last().is_some_and(|last| MARKS.iter().any(|mark| last.ident.unraw() == mark))
+}
+
+/// Reports a mark where no tool would see it.
+pub fn misplaced_mark(attr: &Attribute, errors: &mut Errors) {
+    let name = attr.path().segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
+    let help = format!("write `#[{name}]`, without a path, on a function of the `#[spec]` block or of a `#[problem]` trait");
+    errors.add(attr, format!("`{name}` is not a mark here"), help);
+}
+
+/// Reports the attributes of an item that are not inert: an attribute macro could rewrite the code after its text was taken.
+pub(crate) struct KnownAttributes<'a>(pub &'a mut Errors);
+
+impl<'ast> Visit<'ast> for KnownAttributes<'_> {
+    fn visit_attribute(&mut self, attr: &'ast Attribute) {
+        // `NoCfg` reports conditions.
+        if is_inert(attr) || is_conditional(attr) {
+            return;
+        }
+        if is_mark(attr) {
+            return misplaced_mark(attr, self.0);
+        }
+        let name = attr.path().segments.iter().map(|s| s.ident.to_string()).collect::<Vec<_>>().join("::");
+        let help = match nearest(&name, ["native"]) {
+            Some(near) if near != name => format!("did you mean `{near}`?"),
+            _ => "delete it: the tools cannot tell how it changes the code".to_string(),
+        };
+        self.0.add(attr.path(), format!("there is no attribute `{name}` here"), help);
+    }
+}
+
 /// Reports conditional compilation inside an item: the text would not know which branch was compiled.
 pub struct NoCfg<'a>(pub &'a mut Errors);
 
 impl<'ast> Visit<'ast> for NoCfg<'_> {
     fn visit_attribute(&mut self, attr: &'ast Attribute) {
-        if attr.path().is_ident("cfg") || attr.path().is_ident("cfg_attr") {
+        if is_conditional(attr) {
             let help = "put it on the whole item, above the attributes of the language";
             self.0.add(attr, "conditional compilation inside an item is outside the subset", help);
         }

@@ -4,6 +4,7 @@
 //! `MarkKind::Progress { stage: 1, before: [Acknowledge] }`.
 
 use crate::errors::Errors;
+use crate::parse::attrs::{is_conditional, is_inert};
 use quote::ToTokens;
 use syn::parse::{Parse, ParseStream};
 use syn::punctuated::Punctuated;
@@ -54,11 +55,11 @@ pub struct Mark {
     pub kind: MarkKind,
 }
 
-const MARKS: [&str; 9] = ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
+/// The highest stage of progress. Every stage up to the highest that is written costs the tools a good phase.
+pub const MAX_STAGE: usize = 100;
 
-/// Attributes that may stand on a function of a block and are none of ours.
-const OTHERS: [&str; 13] =
-    ["doc", "allow", "warn", "deny", "forbid", "expect", "inline", "must_use", "deprecated", "cfg", "cfg_attr", "cold", "track_caller"];
+/// The names of the marks.
+pub const MARKS: [&str; 9] = ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
 
 /// What was taken off a function.
 pub enum Taken {
@@ -75,6 +76,7 @@ pub fn take_mark(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> Taken {
     let mut marks = vec![];
     let mut failed = false;
     attrs.retain(|attr| {
+        // A path is no mark. Unless it is inert, it is reported with the attributes that remain.
         let Some(name) = attr.path().get_ident().cloned() else { return true };
         let text = name.to_string();
         if MARKS.contains(&text.as_str()) {
@@ -87,7 +89,7 @@ pub fn take_mark(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> Taken {
             }
             return false;
         }
-        if OTHERS.contains(&text.as_str()) {
+        if is_inert(attr) || is_conditional(attr) {
             return true;
         }
         failed = true;
@@ -147,6 +149,10 @@ impl Parse for Word {
                 input.parse::<Token![=]>().map_err(|_| wrong(&name))?;
                 let literal: LitInt = input.parse().map_err(|_| wrong(&name))?;
                 let stage = literal.base10_parse::<usize>().map_err(|_| wrong(&literal))?;
+                if stage > MAX_STAGE {
+                    let message = format!("a stage is at most {MAX_STAGE}\nhelp: number the stages 1, 2, 3, ..: each takes one good phase");
+                    return Err(syn::Error::new_spanned(&literal, message));
+                }
                 if stage == 0 { Err(wrong(&literal)) } else { Ok(Word::Stage(name, stage)) }
             }
             _ => Err(syn::Error::new_spanned(&name, format!("unknown word `{name}` in a mark\nhelp: {USE}"))),
@@ -259,6 +265,7 @@ mod tests {
         check(parse_quote!(#[invariant(before)]), "`before` names rounds");
         check(parse_quote!(#[progress]), "`progress` without a stage");
         check(parse_quote!(#[progress(stage = 0)]), "a stage is a number from 1");
+        check(parse_quote!(#[liveness(stage = 101)]), "a stage is at most 100");
         check(parse_quote!(#[progress(stage = "1")]), "a stage is a number from 1");
         check(parse_quote!(#[liveness = "x"]), "a mark takes its words in parentheses");
     }

@@ -1,0 +1,205 @@
+//! Compiled algorithms in which a name has two meanings, or a mark refers to nothing: `describe` refuses them.
+
+use heardof::core::describe;
+use heardof::core::describe::Described;
+use heardof::core::ir::{Boundary, SpecKind};
+
+/// An algorithm `P` in a module, with these items, rounds, problems and specification functions.
+macro_rules! algorithm {
+    ($module:ident, $field:ty, $rounds:ty, [$($problem:ident),*], { $($item:item)* }, { $($function:tt)* }) => {
+        #[allow(dead_code)]
+        mod $module {
+            use heardof::prelude::*;
+
+            #[derive(State)]
+            pub struct P {
+                pub x: $field,
+            }
+
+            #[process]
+            impl Process for P {
+                type Input = $field;
+                type Rounds = $rounds;
+                fn init(x: $field, _: &Context) -> Self {
+                    Self { x }
+                }
+            }
+
+            pub struct A;
+            pub struct B;
+            pub mod late {
+                pub struct A;
+            }
+            round_of!(A, silent());
+            round_of!(B, silent());
+            round_of!(late::A, broadcast(()));
+
+            $($item)*
+
+            #[spec($($problem),*)]
+            impl P {
+                $($function)*
+            }
+        }
+    };
+}
+
+macro_rules! round_of {
+    ($round:ty, $outbox:expr) => {
+        #[round]
+        impl Round<P> for $round {
+            type Message = ();
+            fn send(_: &P, _: &Context) -> Outbox<()> {
+                $outbox
+            }
+            fn update(_: &mut P, _: &Mailbox<()>, _: &Context) {}
+        }
+    };
+}
+
+/// A problem, and another that has it as a supertrait.
+macro_rules! problems {
+    ($($overriding:tt)*) => {
+        #[problem]
+        pub trait Base: Process {
+            #[property]
+            fn base(s: &System<Self>) -> bool {
+                s.n() > 1
+            }
+        }
+        #[problem]
+        pub trait Strong: Base + Clone {}
+        #[pure]
+        impl Base for P {
+            $($overriding)*
+        }
+        #[pure]
+        impl Strong for P {}
+    };
+}
+
+algorithm!(
+    two_types,
+    (a::K, b::K),
+    (A,),
+    [],
+    {
+        pub mod a {
+            #[derive(heardof::prelude::Data)]
+            pub enum K {
+                Low,
+                High,
+            }
+        }
+        pub mod b {
+            #[derive(heardof::prelude::Data)]
+            pub enum K {
+                High,
+                Low,
+            }
+        }
+    },
+    {}
+);
+algorithm!(two_rounds, bool, (A, late::A), [], {}, {});
+algorithm!(not_in_phase, bool, (B, A), [], {}, {
+    #[invariant(before(late::A))]
+    fn f(_: &System<Self>) -> bool {
+        false
+    }
+});
+algorithm!(first_round, bool, (A, B), [], {}, {
+    #[progress(stage = 1, before(A))]
+    fn f(_: &System<Self>) -> bool {
+        false
+    }
+});
+algorithm!(
+    unlisted,
+    bool,
+    (A,),
+    [Strong],
+    {
+        problems!();
+    },
+    {}
+);
+algorithm!(
+    overridden,
+    bool,
+    (A,),
+    [Base],
+    {
+        problems!(
+            fn base(_: &System<Self>) -> bool {
+                true
+            }
+        );
+    },
+    {}
+);
+algorithm!(
+    alias,
+    bool,
+    (A,),
+    [],
+    {
+        type Small = u8;
+    },
+    {
+        #[property]
+        fn f(_: &System<Self>) -> bool {
+            let k: Small = 200;
+            k + 1 > 0
+        }
+    }
+);
+algorithm!(
+    understood,
+    W,
+    (A, B),
+    [Strong, Base],
+    {
+        problems!();
+        use B as Later;
+        #[derive(Data)]
+        pub struct W(u8);
+        impl W {
+            pub fn max(&self) -> u8 {
+                self.0
+            }
+        }
+    },
+    {
+        #[invariant(before(Later))]
+        fn f(_: &System<Self>) -> bool {
+            true
+        }
+    }
+);
+
+fn error<P: Described>() -> String {
+    describe::<P>().err().map(|error| error.to_string()).unwrap_or_default()
+}
+
+#[test]
+fn what_the_text_cannot_say_is_refused() {
+    for (found, wanted) in [
+        (error::<two_types::P>(), "two different types are called `K`"),
+        (error::<two_rounds::P>(), "two different rounds are called `A`"),
+        (error::<not_in_phase::P>(), "late::A` does not identify a round of the phase"),
+        (error::<first_round::P>(), "the first round of the phase"),
+        (error::<unlisted::P>(), "the problem `Base` is a supertrait"),
+        (error::<overridden::P>(), "`base` overrides a marked function"),
+        (error::<alias::P>(), "the integer type behind `Small"),
+    ] {
+        assert!(found.contains(wanted), "{wanted}: {found}");
+    }
+}
+
+#[test]
+fn listed_supertraits_and_renamed_rounds_are_understood() {
+    let algorithm = describe::<understood::P>().expect("it is valid");
+    let specs: Vec<_> = algorithm.specs.iter().map(|spec| (spec.name.as_str(), spec.kind.clone())).collect();
+    assert_eq!(specs, [("base", SpecKind::Property), ("f", SpecKind::Invariant(Boundary::Before(vec!["B".into()])))]);
+}

@@ -1,0 +1,131 @@
+//! Hand-written `impl`s, traits and macros that would change what the text of an algorithm means.
+//!
+//! Worked example: the text erases `w.clone()`. With `impl W { fn clone(&self) -> W { .. } }` rustc calls that method instead, so it is an
+//! error, but only if a function of an algorithm calls a method `clone` without arguments.
+
+use crate::attributes::is_derived;
+use crate::items::Content;
+use crate::names::{everything, item_of, last, last_name};
+use crate::types::arguments;
+use crate::world::{Found, Id, Space, World};
+use heardof_syntax::lower::builtins;
+use std::collections::BTreeSet;
+use syn::ext::IdentExt;
+use syn::{ImplItem, ItemImpl, Path, Signature, TraitItem, Type};
+
+/// The methods and associated functions that the texts call, by name and number of arguments.
+#[derive(Default)]
+struct Called {
+    methods: BTreeSet<(String, usize)>,
+    /// Without those that only problems call: there `Self` is generic, so no inherent method applies.
+    on_concrete_types: BTreeSet<(String, usize)>,
+    /// `Self::name(..)` in the methods of a problem.
+    associated: BTreeSet<String>,
+}
+
+/// Checks the ordinary Rust of all modules that were read.
+pub fn check(world: &World<'_>) {
+    let mut called = Called::default();
+    for entry in everything(world).filter(|id| world.is_users(id.0)).map(|id| world.entry(id)) {
+        let methods = entry.mentions.methods.iter().map(|(name, arguments)| (name.unraw().to_string(), *arguments));
+        called.methods.extend(methods.clone());
+        if !matches!(entry.content, Content::Problem(_)) {
+            called.on_concrete_types.extend(methods);
+        }
+        if matches!(entry.content, Content::Methods(_)) {
+            called.associated.extend(entry.mentions.associated.iter().map(|name| name.unraw().to_string()));
+        }
+    }
+    let modules: Vec<_> = (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
+    let mut implemented = BTreeSet::new();
+    for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item))) {
+        if may_be_value(world, module, &item.self_ty) {
+            implemented.extend(item.trait_.as_ref().map(|(path, _)| trait_name(world, module, path).0));
+            of_impl(world, module, item, &called);
+        }
+    }
+    for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.traits.iter().map(move |item| (*k, item))) {
+        for member in item.items.iter().filter(|_| implemented.contains(&item.ident.unraw().to_string())) {
+            match member {
+                TraitItem::Fn(f) if is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+                TraitItem::Macro(call) => world.unexpanded(module, &call.mac.path),
+                _ => {}
+            }
+        }
+    }
+    let writes_impl = |name: &str| modules.iter().flat_map(|(_, m)| &m.items.plain.macros).any(|(own, has)| *has && own.unraw() == name);
+    for (module, call) in modules.iter().flat_map(|(k, m)| m.items.plain.calls.iter().map(move |call| (*k, call))) {
+        if writes_impl(&last_name(call)) {
+            world.unexpanded(module, call);
+        }
+    }
+}
+
+fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
+    if let Some((path, _)) = &item.trait_ {
+        let (name, is_own) = trait_name(world, module, path);
+        // The members of an own trait are checked where it declares them. Processes and rounds without attribute are reported where needed.
+        if is_own || name == "Process" || name == "Round" {
+            return;
+        }
+        let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
+        let is_with_itself = arguments(path).first().is_none_or(|other| last(other) == "Self" || item_of(world, module, other) == value);
+        if value.is_some() && is_with_itself && (is_derived(&name) || name == "Value" || name == "State") {
+            let message = format!("`{name}` is implemented twice for `{}`: its derive has it", last(&item.self_ty));
+            return world.report(module, path, message, "delete this `impl`, and write a `#[pure] fn` for what it does");
+        }
+        if name == "Deref" {
+            let help = "delete this `impl`, and name the field: the tools treat `*x` as `x`";
+            return world.report(module, path, "`Deref` for a value is outside the subset", help);
+        }
+    }
+    for member in &item.items {
+        match member {
+            ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+            ImplItem::Fn(f) if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) => hides(world, module, &f.sig),
+            ImplItem::Macro(call) => world.unexpanded(module, &call.mac.path),
+            _ => {}
+        }
+    }
+}
+
+/// Whether a call in a text could reach this inherent function, and pass for something else. Most built-in methods do not apply to the
+/// user's types, so that a call of one on such a type is a type error.
+fn inherent_method_is_called(sig: &Signature, called: &Called) -> bool {
+    let name = sig.ident.unraw().to_string();
+    let applies_to_any_value = builtins::method(&name).is_none() || is_method_of_ord(sig);
+    called.associated.contains(&name) || applies_to_any_value && is_among(sig, &called.on_concrete_types)
+}
+
+/// Whether the function is named like a method that Rust's `Ord` gives to every ordered type.
+fn is_method_of_ord(sig: &Signature) -> bool {
+    ["min", "max"].iter().any(|name| sig.ident.unraw() == name) && sig.inputs.len() == 2
+}
+
+fn is_among(sig: &Signature, methods: &BTreeSet<(String, usize)>) -> bool {
+    sig.receiver().is_some() && methods.contains(&(sig.ident.unraw().to_string(), sig.inputs.len() - 1))
+}
+
+fn hides(world: &World<'_>, module: usize, sig: &Signature) {
+    let message = format!("the algorithm calls a method `{}`, and rustc may take it for this one, which the tools cannot read", sig.ident);
+    world.report(module, &sig.ident, message, "give this one another name; if the algorithm needs it, make it a `#[pure] fn`");
+}
+
+/// The name that a trait is declared with, and whether the user declares it.
+fn trait_name(world: &World<'_>, module: usize, path: &Path) -> (String, bool) {
+    match world.resolve(module, path, Space::Type) {
+        Some(Found::Item(id)) => (crate::names::name_of(world, id), true),
+        Some(Found::Word(name)) => (name.to_string(), false),
+        Some(Found::Standard(path)) => (path.rsplit("::").next().unwrap_or(path).to_string(), false),
+        _ => (last_name(path), false),
+    }
+}
+
+fn is_value(world: &World<'_>, id: Id) -> bool {
+    matches!(&world.entry(id).content, Content::Type(item) if item.shape().is_some())
+}
+
+/// False only for the user's structs and enums that derive neither `Data` nor `State`.
+fn may_be_value(world: &World<'_>, module: usize, ty: &Type) -> bool {
+    item_of(world, module, ty).is_none_or(|id| is_value(world, id))
+}

@@ -1,0 +1,188 @@
+//! The text of a function interprets names by their spelling. These checks resolve each name, and report it where the two differ.
+//!
+//! Worked example: after `use Level::High as Some;` the pattern `Some(x)` is not that of `Option`, and after `const limit: u8 = 3;` the
+//! pattern `limit` binds nothing.
+
+use crate::ascriptions;
+use crate::items::{Content, Entry};
+use crate::names::{last_name, name_of, owner};
+use crate::types::Scope;
+use crate::view::Definition;
+use crate::world::{Found, Id, Space, World};
+use heardof_core::Sort;
+use heardof_core::ir::Algorithm;
+use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
+use heardof_syntax::mentions::{Constructor, Mentions};
+use std::collections::BTreeMap;
+use syn::ext::IdentExt;
+use syn::{FnArg, Path, Type};
+
+const RENAMED: &str = "write the name that it is declared with: the tools know it by that name";
+
+/// Checks the attributes of an item and the names in its functions.
+pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
+    entry.attributes.iter().for_each(|path| of_language(world, module, path, Space::Attribute));
+    match &entry.content {
+        Content::Process(process) => process.item.trait_.iter().for_each(|(path, _)| of_language(world, module, path, Space::Type)),
+        Content::Round(round) => of_language(world, module, &round.path, Space::Type),
+        _ => {}
+    }
+    let mentions = &entry.mentions;
+    for name in &mentions.refutable_bindings {
+        let is_constant = match world.resolve(module, &name.clone().into(), Space::Value) {
+            Some(Found::Item(id)) => !matches!(world.entry(id).content, Content::Helper(_) | Content::Function | Content::Other),
+            Some(Found::Standard(path)) => path.rsplit("::").next().is_some_and(|last| last.starts_with(char::is_uppercase)),
+            found => matches!(found, Some(Found::Variant(..) | Found::Foreign | Found::Associated)),
+        };
+        if is_constant {
+            let message = format!("`{name}` is also an item in scope, so this pattern may compare instead of binding");
+            world.report(module, name, message, "give the variable another name");
+        }
+    }
+    mentions.constructors.iter().for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
+    for path in mentions.types.iter().filter(|path| !is_parameter(mentions, path)) {
+        ascriptions::check(world, module, path);
+    }
+    for path in mentions.closure_types.iter().filter(|path| !is_parameter(mentions, path)) {
+        let name = last_name(path);
+        let is_built_in = INTEGERS.iter().chain(&CONTAINERS).chain(&["bool", "String", "Pid", "Phase"]).any(|known| *known == name);
+        if is_built_in && world.built_in_name(module, path).as_ref() != Some(&name) {
+            world.report(module, path, format!("`{name}` is not the built-in type here"), "give yours another name, or delete this type");
+        }
+    }
+    for (path, position) in &mentions.mutable_arguments {
+        if let Some(Found::Item(id)) = world.resolve(module, path, Space::Value)
+            && let Content::Helper(helper) = &world.entry(id).content
+            && matches!(helper.item.sig.inputs.iter().nth(*position), Some(FnArg::Typed(typed)) if !matches!(*typed.ty, Type::Reference(_)))
+        {
+            let message = format!("`{}` would receive the mutable reference to the state", last_name(path));
+            world.report(module, path, message, "pass `&*p`, or declare the parameter as a shared reference");
+        }
+    }
+}
+
+/// Reports a path that is not the language's item of that name.
+pub fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) {
+    let name = last_name(path);
+    match world.resolve(module, path, space) {
+        Some(Found::Word(word)) if word == name => {}
+        None => {
+            world.report(module, path, format!("`{name}` is not in scope"), "write `use heardof::prelude::*;` at the top of the module")
+        }
+        Some(_) => {
+            let message = format!("`{name}` is a name of the language, and means something else here");
+            world.report(module, path, message, "give yours another name: the tools cannot distinguish them");
+        }
+    }
+}
+
+/// Whether the path begins with `Self` or a type parameter.
+fn is_parameter(mentions: &Mentions, path: &Path) -> bool {
+    let first = path.segments.first().filter(|_| path.leading_colon.is_none()).map(|s| s.ident.unraw().to_string()).unwrap_or_default();
+    first == "Self" || mentions.type_parameters.contains(&first)
+}
+
+fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Path, meaning: &Constructor) {
+    let name = last_name(path);
+    let is_right = match meaning {
+        Constructor::Struct(name) if name == "Self" => true,
+        _ if is_parameter(mentions, path) => false,
+        Constructor::Some | Constructor::None => match (world.resolve(module, path, Space::Value), owner(path)) {
+            (Some(Found::Standard(found)), _) => found.strip_prefix("option::Option::") == Some(&name),
+            (_, Some(owner)) => world.built_in_name(module, &owner).is_some_and(|owner| owner == "Option"),
+            (found, None) => found.is_none() && world.resolve(module, path, Space::Type).is_none(),
+        },
+        Constructor::Variant(of, _) if of == "Progress" || of == "Faults" => {
+            return owner(path).iter().for_each(|owner| of_language(world, module, owner, Space::Type));
+        }
+        Constructor::Variant(of, _) | Constructor::Struct(of) => match declaration(world, module, path, meaning) {
+            Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Type(_)) && name_of(world, id) == *of => true,
+            None => return world.missing(module, path, of, &[]),
+            Some(_) => false,
+        },
+        _ => false,
+    };
+    if !is_right {
+        world.report(module, path, format!("`{name}` is not what its spelling says here"), RENAMED);
+    }
+}
+
+/// The struct or the enum of a constructor.
+fn declaration(world: &World<'_>, module: usize, path: &Path, meaning: &Constructor) -> Option<Found> {
+    if matches!(meaning, Constructor::Variant(..)) {
+        return world.resolve(module, &owner(path)?, Space::Type);
+    }
+    let (as_type, as_value) = (world.resolve(module, path, Space::Type), world.resolve(module, path, Space::Value));
+    // A function or a constant can have the name of a struct.
+    if as_value.is_some() && as_value != as_type { Some(Found::Associated) } else { as_type }
+}
+
+/// Checks that the structs and enums which the functions name are those that the algorithm knows by these names.
+pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
+    let world = definition.world;
+    let mut known = BTreeMap::new();
+    let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
+    sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
+    let is_other = |name: &str, id: Id| known.get(name).is_some_and(|sort| !world.is_instance(id, sort));
+    let report = |module: usize, path: &Path, name: &str| {
+        let message = format!("this is not the `{name}` of the algorithm's state, messages, input or parameters");
+        world.report(module, path, message, "give each type its own name, and use a generic type with one list of arguments only");
+    };
+    for (module, entry) in definition.parts().into_iter().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
+        let mentions = &entry.mentions;
+        for (path, meaning) in &mentions.constructors {
+            if let Some(Found::Item(id)) = declaration(world, module, path, meaning)
+                && is_other(&name_of(world, id), id)
+            {
+                report(module, path, &name_of(world, id));
+            }
+        }
+        let of_constructors = mentions.constructors.iter().filter_map(|(path, meaning)| match meaning {
+            Constructor::Variant(..) => owner(path),
+            _ => Some(path.clone()),
+        });
+        for path in mentions.types.iter().cloned().chain(of_constructors).filter(|path| !is_parameter(mentions, path)) {
+            // A type with `_` or a type parameter has no sort here, and inference decides its arguments.
+            let Some(sort) = world.quietly(|| world.named(&path, &Scope { module, ..Scope::default() })) else { continue };
+            let mut written = BTreeMap::new();
+            named(&sort, &mut written);
+            let spelled = last_name(&path);
+            if mentions.closure_types.contains(&path) && known.get(spelled.as_str()).is_some_and(|other| **other != sort) {
+                report(module, &path, &spelled);
+            } else if let Some((name, _)) = written.iter().find(|(name, sort)| known.get(*name).is_some_and(|other| other != *sort)) {
+                report(module, &path, name);
+            }
+        }
+    }
+    type_parameters(definition, algorithm);
+}
+
+/// On a closure parameter, the IR takes the name of a type parameter for that of the process.
+fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
+    let world = definition.world;
+    for id in definition.parts() {
+        let entry = world.entry(id);
+        let (item, state) = match &entry.content {
+            Content::Spec(spec) => (&spec.item, Some(&*spec.item.self_ty)),
+            Content::Methods(methods) => (&methods.item, Some(&*methods.item.self_ty)),
+            Content::Round(round) => (&round.item, crate::types::arguments(&round.path).first().copied()),
+            _ => continue,
+        };
+        let Some(view) = state.and_then(|state| definition.view(id.0, &item.generics, state, true)) else { continue };
+        for path in &entry.mentions.closure_types {
+            let Some((name, _, sort)) = algorithm.generics.iter().find(|(name, ..)| path.is_ident(name)) else { continue };
+            if view.scope.generics.get(name).cloned().or_else(|| world.quietly(|| world.named(path, &view.scope))).as_ref() != Some(sort) {
+                let help = "give the type parameters the names that they have in `impl Process`";
+                world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
+            }
+        }
+    }
+}
+
+/// Collects the structs and enums in a sort.
+fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
+    if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort {
+        found.insert(name, sort);
+    }
+    crate::types::parts(sort).into_iter().for_each(|part| named(part, found));
+}

@@ -1,0 +1,333 @@
+//! What a file says has rustc's meaning, or is an error at its place. Each case is a small algorithm with some items beside it.
+
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::text::print_function;
+use heardof_reader::{Reading, read};
+use std::io;
+use std::path::Path;
+
+const PROBLEMS: &str = include_str!("../../heardof/src/problems.rs");
+
+const TEMPLATE: &str = "use heardof::prelude::*;
+ITEMS
+#[derive(Data)] pub enum K { Low, High }
+#[derive(Data)] pub struct W { pub a: bool }
+#[derive(State)] pub struct P { pub bad: bool, pub k: K, pub w: W, pub o: Option<bool> }
+#[process] impl Process for P {
+    type Input = bool;
+    type Rounds = (A, B);
+    fn init(a: bool, _: &Context) -> Self { Self { bad: false, k: K::Low, w: W { a }, o: None } }
+}
+pub struct A;
+#[round] impl Round<P> for A {
+    type Message = bool;
+    fn send(p: &P, _: &Context) -> Outbox<bool> { broadcast(true) }
+    fn update(p: &mut P, mailbox: &Mailbox<bool>, _: &Context) { BODY }
+}
+pub struct B;
+#[round] impl Round<P> for B {
+    type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() } fn update(_: &mut P, _: &Mailbox<()>, _: &Context) {}
+}
+#[spec] impl P {
+    #[property] pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }
+}
+";
+
+/// Modules with a helper `f` that returns `true` and `false`.
+const YES_NO: &str = "mod yes { use heardof::prelude::*; #[pure] pub fn f() -> bool { true } }
+mod no { use heardof::prelude::*; #[pure] pub fn f() -> bool { false } }";
+const YES: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { true }";
+const NO: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { false }";
+
+fn text(items: &str, body: &str) -> String {
+    TEMPLATE.replace("ITEMS", &items.replace("YES_NO", YES_NO).replace("YES", YES).replace("NO", NO)).replace("BODY", body)
+}
+
+/// Reads the first of these files.
+fn reading(files: &[(&str, &str)]) -> Reading {
+    let load = |path: &Path| match files.iter().find(|(name, _)| Path::new(name) == path) {
+        Some((_, text)) => Ok(text.as_bytes().to_vec()),
+        None => Err(io::Error::from(io::ErrorKind::NotFound)),
+    };
+    read(Path::new(files[0].0), &load, PROBLEMS).expect("the file is there")
+}
+
+fn algorithm(files: &[(&str, &str)]) -> Algorithm {
+    let mut reading = reading(files);
+    assert_eq!(reading.errors, [], "{}", files[0].1);
+    reading.algorithms.remove(0).algorithm
+}
+
+/// What is amiss, unless an error has this message and begins at this text.
+fn not_refused(files: &[(&str, &str)], place: &str, message: &str) -> Option<String> {
+    let reading = reading(files);
+    let errors = reading.errors.iter().map(|error| {
+        let line = reading.files[error.file].text.lines().nth(error.from.line as usize - 1).unwrap_or_default();
+        (line.chars().skip(error.from.column as usize - 1).take(40).collect::<String>(), error)
+    });
+    let errors: Vec<_> = errors.collect();
+    let is_right = errors.iter().any(|(at, error)| at.starts_with(place) && error.message.contains(message) && !error.help.is_empty());
+    let found: Vec<_> = errors.iter().take(3).map(|(at, error)| (at, &error.message)).collect();
+    (!is_right || !reading.algorithms.is_empty()).then(|| format!("wanted {message:?} at {place:?}, found {found:?}"))
+}
+
+fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
+    let failures: Vec<String> = failures.into_iter().flatten().collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+/// Items, the body of `update`, the place of the error, and a part of its message.
+#[rustfmt::skip]
+const REFUSED: &[(&str, &str, &str, &str)] = &[
+    // Imports and visibility.
+    ("YES_NO use yes::*; use no::*;", "p.bad = f();", "f()", "`f` is ambiguous"),
+    ("YES_NO use yes::f; use no::f;", "", "f;", "`f` appears twice"),
+    ("YES_NO use yes::f as g;", "p.bad = g();", "g()", "another name for `f`"),
+    ("YES_NO use yes::*; fn f() -> bool { false }", "p.bad = f();", "f()", "the tools cannot read `f`"),
+    ("mod m { use heardof::prelude::*; #[pure] fn f() -> bool { true } }", "p.bad = m::f();", "m::f", "`f` is private"),
+    ("mod m { mod n { YES } }", "p.bad = m::n::f();", "m::n::f", "is private"),
+    ("mod m { YES } mod m { NO }", "", "m {", "`m` appears twice"),
+    ("mod m { YES }", "p.bad = ::m::f();", "::m::f", "there is no function `f`"),
+    ("use other::prelude::*;", "", "prelude", "from another crate"),
+    ("use other::broadcast;", "", "broadcast(true)", "means something else"),
+    ("use heardof::prelude::to_all as to;", "let o = to(Set::new(), true);", "to(", "means something else"),
+    ("use std::collections::BTreeSet as Set;", "p.bad = Set::of([true]).is_empty();", "Set::of", "means something else"),
+    ("use other::pure; #[pure] fn f() -> bool { true }", "", "pure]", "means something else"),
+    ("#[derive(other::Data)] struct X;", "", "other::Data", "means something else"),
+    ("extern crate other as heardof;", "", "", "from another crate"),
+    // Names that the text takes for something else.
+    ("const yes: bool = true;", "p.bad = match p.bad { yes => false, _ => true };", "yes =>", "may compare"),
+    ("static yes: bool = true;", "if let Some(yes) = p.o { p.bad = true; }", "yes)", "may compare"),
+    ("mod m { pub const yes: bool = true; } use m::*;", "if let Some(yes) = p.o { p.bad = true; }", "yes)", "may compare"),
+    ("use K::Low as low;", "p.bad = match p.k { low => false, _ => true };", "low =>", "may compare"),
+    ("const None: Option<bool> = Option::Some(true);", "", "None }", "not what its spelling says"),
+    ("fn Some(_: bool) -> Option<bool> { None }", "p.o = Some(true);", "Some(true)", "not what its spelling says"),
+    ("enum Mine { Some(bool), None } use Mine::*;", "p.o = Some(true);", "Some(true)", "not what its spelling says"),
+    ("#[derive(Data)] pub enum Progress { B, A }", "p.bad = Progress::A < Progress::B;", "Progress::A", "means something else"),
+    ("mod m { pub use super::J as K; } #[derive(Data)] pub enum J { High, Low }", "p.bad = m::K::Low < m::K::High;", "m::K::Low", "not what its spelling"),
+    ("mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, Low } }", "p.bad = m::K::Low < m::K::High;", "m::K::Low", "this is not the `K`"),
+    ("type u8 = u64;", "p.bad = Some(1).is_some_and(|k: u8| k > 0);", "u8|", "not the built-in type"),
+    // Hand-written `impl`s.
+    ("impl W { fn clone(&self) -> W { W { a: false } } }", "p.w = p.w.clone();", "clone(&self)", "rustc may take it"),
+    ("impl K { fn max(self, _: K) -> K { self } }", "p.k = K::Low.max(K::High);", "max(self", "rustc may take it"),
+    ("fn main() { impl W { fn cloned(&self) -> W { W { a: false } } } }", "p.w = p.w.cloned();", "cloned(&self)", "rustc may take it"),
+    ("trait T: Sized { fn is_some(self) -> bool { true } } impl T for Option<bool> {}", "p.bad = p.o.is_some();", "is_some(self", "rustc may take it"),
+    ("impl AsRef<W> for W { fn as_ref(&self) -> &W { &W { a: false } } }", "p.bad = p.w.as_ref().a;", "as_ref(&self", "rustc may take it"),
+    ("impl Ord for K {}", "", "Ord", "implemented twice"),
+    ("use std::cmp::PartialEq as Same; type V = W; impl Same<&V> for V {}", "", "Same<", "implemented twice"),
+    ("impl Value for W {}", "", "Value", "implemented twice"),
+    ("impl std::ops::Deref for W { type Target = (); fn deref(&self) -> &() { &() } }", "", "std::ops::Deref", "`Deref` for a value"),
+    ("impl std::ops::Add for W { type Output = W; fn add(self, _: W) -> W { self } }", "p.w = p.w.clone() + p.w.clone();", "+", "is not a number"),
+    ("#[round] impl Round<P> for B { type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() }
+      fn update(p: &mut P, _: &Mailbox<()>, _: &Context) { p.bad = true; } }", "", "B)", "implemented twice"),
+    // Macros and attributes.
+    ("more!();", "", "more!", "the items that `more!` writes"),
+    ("mod m { include!(\"more.rs\"); }", "", "include!", "the items that `include!` writes"),
+    ("impl W { more!(); }", "", "more!", "the items that `more!` writes"),
+    ("macro_rules! more { () => { impl W {} } } fn main() { more!(); }", "", "more!()", "the items that `more!` writes"),
+    ("macro_rules! cli { ($t:ty) => {} } cli!(P);", "", "cli!(P)", "the items that `cli!` writes"),
+    ("#[pure] #[other::rewrite] fn f() -> bool { true }", "", "other::rewrite", "there is no attribute"),
+    ("#[other::rewrite] #[derive(Data)] struct X;", "", "other::rewrite", "how this attribute changes"),
+    ("#[derive(Data)] enum X { #[cfg(unix)] A, B }", "", "#[cfg(unix)]", "only a build"),
+    ("#[cfg_attr(unix, derive(Data))] struct X;", "", "#[cfg_attr", "only a build"),
+    // Marks.
+    ("impl P { #[property] fn f(s: &System<Self>) -> bool { false } }", "", "#[property]", "is not a mark here"),
+    ("#[invariant] fn f(s: &System<P>) -> bool { false }", "", "#[invariant]", "is not a mark here"),
+    ("#[pure] #[property] fn f(s: &System<P>) -> bool { false }", "", "#[property]", "is not a mark here"),
+    ("trait T { #[heardof::property] fn f() -> bool { false } }", "", "#[heardof::property]", "is not a mark here"),
+    ("impl P { #[cfg_attr(all(), property)] fn f() -> bool { false } }", "", "#[cfg_attr", "is not a mark here"),
+    ("impl P { #[cfg_attr(unix, property)] fn f() -> bool { false } }", "", "#[cfg_attr", "only a build"),
+    ("const _: () = { #[spec] impl P {} };", "", "#[spec]", "only on an item of a module"),
+    ("impl P { standard!(agreement(o)); }", "", "standard!", "`standard!`"),
+    ("#[problem] trait Q: Process { more!(); }", "", "more!", "cannot read this member"),
+    // Aliases.
+    ("type T = (T, u8);", "let k: T = 1;", "T = 1", "contains itself"),
+    ("type T = u128;", "let k: T = 1;", "T = 1", "`u128` is not a number type"),
+    ("type M<'a> = &'a mut W; #[pure] fn f(mut w: M) { w.a = true; }", "", "M)", "a `&mut` inside a type"),
+    ("", "let k: Nowhere = 1;", "Nowhere", "there is no type"),
+    // Constructs that the IR would evaluate differently.
+    ("", "p.bad = match (p.o, p.o) { (Some(v), _) | (_, Some(v)) if v => true, _ => false };", "(Some(v), _)", "overlapping alternatives"),
+    ("", "let k = p.bad || { *p = p.clone(); true };", "*p =", "changes inside an expression"),
+    ("", "match p { mut q => q.bad = true }", "p {", "alone is a mutable reference"),
+    ("", "let mut q = None.unwrap_or(p); q.bad = true;", "p);", "alone is a mutable reference"),
+    ("#[pure] fn same<T>(x: T) -> T { x }", "let mut q = same(p); q.bad = true;", "same(p)", "would receive the mutable reference"),
+    ("", "let r#true = false; p.bad = r#true;", "r#true", "a variable called `true`"),
+    ("", "p.bad = 1i8 > 0;", "1i8", "`i8` is not a number type"),
+    ("", "let k: Option<isize> = None;", "isize", "`isize` is not a number type"),
+];
+
+#[test]
+fn what_could_change_the_meaning_is_refused() {
+    assert_none(REFUSED.iter().map(|(items, body, place, message)| not_refused(&[("a.rs", &text(items, body))], place, message)));
+}
+
+/// A part of the template, what replaces it, the place of the error, and a part of its message.
+#[rustfmt::skip]
+const EDITS: &[(&str, &str, &str, &str)] = &[
+    ("type Input = bool;", "type Input = bool; faults!();", "faults!", "cannot read this member"),
+    ("type Input = bool;", "type Input = bool; const r#TRANSFERABLE: bool = false;", "r#TRANSFERABLE", "`Process` has no"),
+    ("#[property]", "standard!(agreement(o)); #[property]", "standard!", "belongs in a problem"),
+    ("#[property]", "#[heardof::property]", "#[heardof::property]", "is not a mark here"),
+    ("#[property]", "#[cfg_attr(all(), property)]", "#[cfg_attr", "conditional compilation inside"),
+    ("#[property]", "#[property] const FINE: bool = false; #[property]", "#[property] const", "is not a mark here"),
+    ("#[property]", "#[progress(stage = 101)]", "101", "a stage is at most 100"),
+    ("#[property]", "#[progress(stage = 1, before(A))]", "forall", "the first round of the phase"),
+    ("#[property]", "#[progress(stage = 1, before(B, A))]", "forall", "the first round of the phase"),
+    ("#[spec] impl P {", "#[spec] #[pure] impl P {", "pure", "there is no attribute `pure`"),
+    ("pub bad: bool,", "#[heardof::output] pub bad: bool,", "heardof::output", "there is no attribute"),
+    ("pub struct P {", "#[output] pub struct P {", "output", "there is no attribute"),
+    ("pub bad: bool,", "pub bad: Phase::Inner,", "Phase::Inner", "is not a value"),
+    ("fn send(p: &P, _: &Context)", "fn send(p: &P, _: &Cycle)", "Cycle;", "contains itself"),
+    ("type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() } fn update(_: &mut P, _: &Mailbox<()>",
+     "type Message = m::K; fn send(_: &P, _: &Context) -> Outbox<m::K> { silent() } fn update(_: &mut P, _: &Mailbox<m::K>",
+     "Self {", "two different types are called `K`"),
+    ("#[spec] impl", "#[problem] trait Base: Process {} trait Between: Base {} #[problem] trait Strong: Between {}
+      #[pure] impl Base for P {} #[pure] impl Strong for P {} #[spec(Strong)] impl", "Strong)", "`Base` is a supertrait of `Strong`"),
+];
+
+#[test]
+fn nothing_is_dropped() {
+    let base = text("type Cycle = Cycle; mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, Low } pub struct A; }", "");
+    algorithm(&[("a.rs", &base)]);
+    assert_none(EDITS.iter().map(|(from, to, place, message)| not_refused(&[("a.rs", &base.replacen(from, to, 1))], place, message)));
+    let two_rounds = base.replace("(A, B)", "(A, m::A)").replace("for B", "for m::A");
+    assert_none([not_refused(&[("a.rs", &two_rounds)], "silent", "two different rounds are called `A`")]);
+}
+
+/// The body of the helper `f` that an algorithm calls.
+fn called(files: &[(&str, &str)]) -> String {
+    print_function(algorithm(files).function("f").expect("it is called"))
+}
+
+#[test]
+fn names_resolve_as_in_rustc() {
+    let table = [
+        ("YES_NO use no::*; use yes::f;", "f()"),
+        ("YES_NO use no as yes2; use yes as no2;", "no2::f()"),
+        ("YES_NO use yes::{self as m};", "m::f()"),
+        ("mod m { use heardof::prelude::*; #[pure] fn f() -> bool { false } } use m::*; mod n { YES } use n::*;", "f()"),
+        ("YES_NO mod m { use super::no::*; } use m::*; use yes::*;", "f()"),
+        ("YES_NO mod a { pub use super::b::*; } mod b { pub use super::a::*; pub use super::yes::*; } use a::*;", "f()"),
+        (
+            "mod m { pub mod n { use heardof::prelude::*; #[pure] pub(super) fn f() -> bool { false } } pub use n::*; } use m::*; mod y { YES } use y::*;",
+            "f()",
+        ),
+        ("#[cfg(any(test, false))] mod m { NO } #[cfg(all(not(test), true))] mod m { YES }", "m::f()"),
+        ("#[cfg_attr(not(test), cfg(test))] mod m { NO } #[cfg(not(all(test, unix)))] mod m { YES }", "m::f()"),
+        ("mod m { #![cfg(test)] NO } mod m { YES }", "m::f()"),
+        ("#[cfg_attr(not(test), pure)] fn f() -> bool { true }", "f()"),
+        ("mod m { YES } fn main() {}", "crate::m::f()"),
+        ("use std::{fmt, process}; use std::collections::*; use other::Thing; mod m { YES }", "m::f()"),
+    ];
+    for (items, call) in table {
+        assert_eq!(called(&[("a.rs", &text(items, &format!("p.bad = {call};"))), ("m.rs", NO)]), "(fn f () true)", "{items}");
+    }
+}
+
+#[test]
+fn module_files_are_those_of_rustc() {
+    let with = |items: &str| text(items, "p.bad = m::f();");
+    let (plain, nested, by_path) = (with("mod m;"), with("mod o { pub mod m; } use o::m;"), with("#[path = \"x/y.rs\"] mod o; use o::m;"));
+    let table: [&[(&str, &str)]; 7] = [
+        &[("a.rs", &plain), ("m.rs", YES)],
+        &[("a.rs", &plain), ("a/m.rs", YES)],
+        &[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &plain), ("a/m.rs", YES), ("m.rs", NO)],
+        &[("mod.rs", &with("use super::m;")), ("../m.rs", YES), ("m.rs", NO)],
+        &[("main.rs", &nested), ("o/m.rs", YES), ("m.rs", NO)],
+        &[("main.rs", &by_path), ("x/y.rs", "pub mod m;"), ("x/m.rs", YES), ("x/y/m.rs", NO)],
+        &[("main.rs", &with("#[cfg_attr(not(test), path = \"y.rs\")] mod m;")), ("y.rs", YES), ("m.rs", NO)],
+    ];
+    for files in table {
+        assert_eq!(called(files), "(fn f () true)", "{files:?}");
+    }
+    let own_clone = "impl super::W { pub fn clone(&self) -> Self { Self { a: false } } }";
+    assert_none([
+        not_refused(&[("a.rs", &plain), ("m.rs", YES), ("a/m.rs", NO)], "m;", "could be `m.rs` or `a/m.rs`"),
+        not_refused(&[("main.rs", &plain), ("m.rs", YES), ("m/mod.rs", NO)], "m;", "could be"),
+        not_refused(&[("a.rs", &with("#[path = \"a.rs\"] mod m;"))], "m;", "cannot be read"),
+        not_refused(&[("a.rs", &text("mod m;", "p.w = p.w.clone();")), ("m.rs", own_clone)], "clone", "rustc may take it"),
+        not_refused(&[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &text("fn silent() {}", ""))], "silent() }", "something else"),
+    ]);
+}
+
+#[test]
+fn what_has_no_effect_is_accepted() {
+    let body = "p.w = p.w.clone(); p.bad = mailbox.len().max(1) > 1;";
+    let plain = algorithm(&[("a.rs", &text("", body))]).bare();
+    for items in [
+        "impl W { pub fn len(&self) -> usize { 1 } pub fn max(&self) -> bool { self.a } }",
+        "impl std::fmt::Display for W { fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { write!(f, \"w\") } }",
+        "struct Disk; trait Size { fn len(&self) -> usize; } impl Size for Disk { fn len(&self) -> usize { 0 } }",
+        "impl PartialEq<bool> for W { fn eq(&self, other: &bool) -> bool { self.a == *other } }",
+        "#[cfg_attr(feature = \"serde\", derive(serde::Serialize))] struct X { #[cfg(unix)] a: u8 }",
+        "thread_local!(static X: u8 = 0); #[tokio::main] async fn main() { println!(); }",
+        "#[cfg(test)] mod tests { more!(); } #[test] fn broadcast() {}",
+    ] {
+        assert_eq!(algorithm(&[("a.rs", &text(items, body))]).bare(), plain, "{items}");
+    }
+    let configured =
+        text("", body).replace("Low, High", "Low, #[cfg(test)] Middle, High = 7").replace("pub k:", "#[cfg(doc)] pub j: K, pub k:");
+    assert_eq!(algorithm(&[("a.rs", &configured)]).bare(), plain);
+    for body in [
+        "p.bad = match (p.o, p.o) { (Some(v), None) | (None, Some(v)) if v => true, _ => false };",
+        "p.bad = match (p.o, p.o) { (Some(v), _) | (_, Some(v)) if p.bad => v, _ => false };",
+    ] {
+        algorithm(&[("a.rs", &text("", body))]);
+    }
+}
+
+#[test]
+fn types_and_rounds_keep_the_names_of_their_declarations() {
+    let marked = text("type Later = B; use self::K as Level;", "").replace("#[property]", "#[progress(stage = 12, before(Later))]");
+    let renamed = marked.replace("pub k: K", "pub k: Level").replace("for B", "for Later");
+    assert_eq!(algorithm(&[("a.rs", &renamed)]).bare(), algorithm(&[("a.rs", &marked.replace("(Later)", "(B)"))]).bare());
+}
+
+#[test]
+fn written_types_decide_integers() {
+    // Only a `u8` cannot hold the literal.
+    let table = [
+        ("", "let k: u8 = 1;"),
+        ("", "let k = 1u8;"),
+        ("", "let (k, _): (u8, bool) = (1, true);"),
+        ("", "let k = None::<u8>.unwrap_or(1);"),
+        ("", "let k = Option::<u8>::Some(1).unwrap_or(1);"),
+        ("", "let k = Set::<u8>::new().first().cloned().unwrap_or(1);"),
+        ("", "let k = p.o.map_or(1, |_| -> u8 { 1 });"),
+        ("type Small = u8;", "let k: Small = 1;"),
+        ("type Small = u8;", "let k = 1; let _ = Some(k).is_some_and(|j: Small| true);"),
+        ("type Two<T> = (T, T); use std::primitive::u8 as byte;", "let (k, _): Two<byte> = (1, 1);"),
+        ("type u64 = u8;", "let k: u64 = 1;"),
+        ("mod m { pub type Phase = u8; }", "let k: m::Phase = 1;"),
+        ("#[pure] fn f() -> u8 { 1 }", "let k = f();"),
+        ("type Small = u8; #[pure] fn f(_k: &Small) {}", "let k = 1; f(&k);"),
+        ("#[pure] fn f(_: u8) {}", "let k = 1; f(k);"),
+    ];
+    assert_none(
+        table.map(|(items, start)| not_refused(&[("a.rs", &text(items, &format!("{start} p.bad = k > 256;")))], "", "range of u8")),
+    );
+    let hidden = ["let k = same::<u8>(1);", "let k = 1; let _ = match k { 0u8 => true, _ => false };"];
+    let with = |start| text("#[pure] fn same<T>(x: T) -> T { x }", &format!("{start} p.bad = k + 255 > 0;"));
+    assert_none(hidden.map(|start| not_refused(&[("a.rs", &with(start))], "+", "is not visible here")));
+}
+
+#[test]
+fn huge_input_is_refused() {
+    let chain = |count: usize, link: &dyn Fn(usize) -> String| (0..count).map(link).collect::<String>();
+    let doubling = chain(40, &|k| format!("#[derive(Data)] struct T{k}(T{0}, T{0});", k + 1)) + "type T40 = bool;";
+    let aliases = chain(14, &|k| format!("type T{k} = (T{0}, T{0});", k + 1)) + "type T14 = u8;";
+    let helpers = chain(70, &|k| format!("#[pure] fn f{k}() -> bool {{ f{}() }}", k + 1)) + "#[pure] fn f70() -> bool { true }";
+    let imports = chain(300, &|k| format!("use self::T{} as T{k};", k + 1)) + "struct T300;";
+    let table = [
+        (text(&doubling, ""), "more than 10000 parts"),
+        (text(&aliases, "let k: Option<T0> = None;"), "too large"),
+        (text(&format!("#[derive(Data)] struct T({}bool{});", "Option<".repeat(70), ">".repeat(70)), ""), "nested more than 64 deep"),
+        (text(&format!("type T = {}u8;", "Map<u8, ".repeat(10_000)), ""), "more than 8192 parts"),
+        (text(&helpers, "p.bad = f0();"), "nested more than 64 deep"),
+        (text(&imports, ""), "imports depend on each other"),
+        (text("", &format!("p.bad = {}true;", "{ true } && ".repeat(10_000))), "more than 8192 parts"),
+        (text("", &format!("let f = {}true;", "|a, b| ".repeat(10_000))), "more than 8192 parts"),
+        (text("", &format!("p.bad = {}true;", "*&".repeat(1_000))), "nested more than 200 deep"),
+    ];
+    assert_none(table.iter().map(|(text, message)| not_refused(&[("a.rs", text)], "", message)));
+}

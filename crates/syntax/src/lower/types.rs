@@ -1,0 +1,158 @@
+//! Written types. The IR needs them for one purpose: they can decide the type of an integer.
+//!
+//! A macro cannot resolve a name, so every name other than an integer type, `Option`, `Set` and `Map` is written with [`UNRESOLVED`]
+//! behind it. Inference reports arithmetic whose type depends on such a name; the reader replaces it by what it resolves to.
+//!
+//! | written | ascribed |
+//! |---|---|
+//! | `&Option<(u8, V)>`, with a type parameter `V` | `Option<(u8, _)>` |
+//! | `bool`, `&Set<V>` | nothing |
+//! | `Slot` | `Slot?` |
+
+use super::Lower;
+use crate::sexp::{list, quoted, tidy};
+use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
+use quote::ToTokens;
+use syn::ext::IdentExt;
+use syn::visit::{self, Visit};
+use syn::{GenericArgument, LitInt, Pat, Path, PathArguments, Type};
+
+/// The integer types of the language.
+pub const INTEGERS: [&str; 7] = ["usize", "u8", "u16", "u32", "u64", "i32", "i64"];
+/// The number types of Rust that the language does not have.
+pub const OTHER_NUMBERS: [&str; 7] = ["i8", "i16", "i128", "u128", "isize", "f32", "f64"];
+/// The generic types that an ascription spells out.
+pub const CONTAINERS: [&str; 3] = ["Option", "Set", "Map"];
+/// The suffix of a type whose name has not been resolved.
+pub const UNRESOLVED: char = '?';
+/// A type that says nothing about integers.
+pub const ANY: &str = "_";
+
+/// The message and the hint for one of [`OTHER_NUMBERS`].
+pub fn unsupported_number(name: &str) -> (String, String) {
+    (format!("`{name}` is not a number type of the language"), format!("write one of {}", INTEGERS.map(|n| format!("`{n}`")).join(", ")))
+}
+
+/// The type arguments of a segment.
+pub(crate) fn arguments(arguments: &PathArguments) -> Vec<&Type> {
+    let PathArguments::AngleBracketed(list) = arguments else { return vec![] };
+    list.args.iter().filter_map(|arg| if let GenericArgument::Type(ty) = arg { Some(ty) } else { None }).collect()
+}
+
+/// The name of a path with one segment.
+pub(crate) fn single(path: &Path) -> Option<String> {
+    (path.leading_colon.is_none() && path.segments.len() == 1).then(|| path.segments[0].ident.unraw().to_string())
+}
+
+/// Whether one of these names occurs in the tokens.
+pub(crate) fn has_name(tokens: TokenStream, names: &[&str]) -> bool {
+    tokens.into_iter().any(|token| match token {
+        TokenTree::Ident(ident) => names.iter().any(|name| ident.unraw() == name),
+        TokenTree::Group(group) => has_name(group.stream(), names),
+        _ => false,
+    })
+}
+
+impl Lower<'_> {
+    /// `value`, which has the written type.
+    pub(super) fn ascribe(&mut self, ty: &Type, at: Span, value: String) -> String {
+        let ty = self.written(ty);
+        ascribed(&ty, at, value)
+    }
+
+    /// `body`, in which the variable `name` has the written type.
+    pub(super) fn ascribe_variable(&mut self, name: &str, ty: &Type, at: Span, body: String) -> String {
+        let ty = self.written(ty);
+        if ty == ANY { body } else { list("ascribe-variable", at, [name, &quoted(&ty), &body]) }
+    }
+
+    /// The type of a constructor such as `Set::<u8>::new` or `None::<u8>`, which builds a `container`.
+    pub(super) fn constructed(&mut self, container: &str, path: &Path) -> String {
+        let given: Vec<String> = path.segments.iter().flat_map(|s| arguments(&s.arguments)).map(|ty| self.written(ty)).collect();
+        if given.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("{container}<{}>", given.join(", ")) }
+    }
+
+    /// The type of the arguments and the result of a call such as `f::<u8>(..)`. The call does not show which of them have that type.
+    pub(super) fn instantiated(&mut self, path: &Path) -> String {
+        if self.constructed("", path) == ANY { ANY.to_string() } else { UNKNOWN.to_string() }
+    }
+
+    /// `value`, which is matched against these patterns.
+    pub(super) fn matched<'p>(&mut self, patterns: impl IntoIterator<Item = &'p Pat>, at: Span, value: String) -> String {
+        if patterns.into_iter().any(names_a_type) { ascribed(UNKNOWN, at, value) } else { value }
+    }
+
+    /// The text of a type for an ascription. Reports number types that the language does not have.
+    pub(super) fn written(&mut self, ty: &Type) -> String {
+        match ty {
+            Type::Reference(ty) => self.written(&ty.elem),
+            Type::Paren(ty) => self.written(&ty.elem),
+            Type::Group(ty) => self.written(&ty.elem),
+            Type::Infer(_) => ANY.to_string(),
+            Type::Tuple(tuple) => {
+                let parts: Vec<String> = tuple.elems.iter().map(|ty| self.written(ty)).collect();
+                if parts.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("({})", tuple_of(&parts)) }
+            }
+            Type::Path(written) if written.qself.is_none() => self.written_path(&written.path),
+            _ => UNKNOWN.to_string(),
+        }
+    }
+
+    fn written_path(&mut self, path: &Path) -> String {
+        let last = path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
+        if OTHER_NUMBERS.contains(&last.as_str()) {
+            let (message, help) = unsupported_number(&last);
+            self.errors.add(path, message, help);
+            return ANY.to_string();
+        }
+        let applied = self.constructed(&last, path);
+        match single(path).as_deref() {
+            Some(name) if name == "bool" || name == "Self" || self.type_parameters.iter().any(|p| p == name) => ANY.to_string(),
+            Some(name) if INTEGERS.contains(&name) => last,
+            Some(name) if CONTAINERS.contains(&name) && has_name(path.to_token_stream(), &INTEGERS) => applied,
+            _ => format!("{}{UNRESOLVED}", tidy(self.without_parameters(path.to_token_stream()))),
+        }
+    }
+
+    /// The tokens with `_` for each type parameter.
+    fn without_parameters(&self, tokens: TokenStream) -> TokenStream {
+        let replace = |token| match token {
+            TokenTree::Ident(ident) if self.type_parameters.iter().any(|p| ident.unraw() == p) => Ident::new(ANY, ident.span()).into(),
+            TokenTree::Group(group) => Group::new(group.delimiter(), self.without_parameters(group.stream())).into(),
+            other => other,
+        };
+        tokens.into_iter().map(replace).collect()
+    }
+}
+
+/// A type that rustc knows and the text does not. It is no name, so that nothing resolves it.
+pub const UNKNOWN: &str = "a type argument or suffix";
+
+/// The inside of a tuple type with these parts.
+pub fn tuple_of(parts: &[String]) -> String {
+    parts.join(", ") + if parts.len() == 1 { "," } else { "" }
+}
+
+/// `value`, which has the type with this text.
+pub(super) fn ascribed(ty: &str, at: Span, value: String) -> String {
+    if ty == ANY { value } else { list("ascribe", at, [quoted(ty), value]) }
+}
+
+/// Whether a pattern has a suffixed literal or type arguments.
+pub(super) fn names_a_type(pattern: &Pat) -> bool {
+    struct Finder(bool);
+    impl<'ast> Visit<'ast> for Finder {
+        fn visit_lit_int(&mut self, literal: &'ast LitInt) {
+            self.0 |= !literal.suffix().is_empty();
+        }
+        fn visit_path_arguments(&mut self, arguments: &'ast PathArguments) {
+            self.0 |= !arguments.is_none();
+        }
+        fn visit_pat(&mut self, pattern: &'ast Pat) {
+            visit::visit_pat(self, if let Pat::Type(typed) = pattern { &typed.pat } else { pattern });
+        }
+    }
+    let mut finder = Finder(false);
+    finder.visit_pat(pattern);
+    finder.0
+}

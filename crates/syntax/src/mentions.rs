@@ -1,0 +1,203 @@
+//! The names that the functions of an item use.
+//!
+//! [`lower`](crate::lower) interprets a name by its spelling: `Some` is the variant of `Option`, `limit` in a pattern is a new variable.
+//! The surrounding module can give these names another meaning. The reader resolves each mention and compares; the macros generate code
+//! that makes rustc compare.
+
+use crate::lower::Lowered;
+use crate::lower::names::{Name, classify, constructor};
+use crate::lower::types::{CONTAINERS, INTEGERS, has_name, single};
+use quote::ToTokens;
+use syn::ext::IdentExt;
+use syn::visit::{self, Visit};
+use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature, Type};
+
+pub use crate::lower::names::Constructor;
+
+/// The mentions in the functions that have a text. Native functions are ordinary Rust, and are left out.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Mentions {
+    /// The variables that `match` arms and `if let` bind. A constant of that name would turn the binding into a comparison.
+    pub refutable_bindings: Vec<Ident>,
+    /// Paths of structs and variants, in expressions and patterns.
+    pub constructors: Vec<(Path, Constructor)>,
+    /// The paths of all written types, including those inside other types.
+    pub types: Vec<Path>,
+    /// Those of `types` that are on a closure parameter, where the IR keeps their spelling.
+    pub closure_types: Vec<Path>,
+    /// The type parameters of the item and of its functions.
+    pub type_parameters: Vec<String>,
+    /// The methods that are called, with the number of arguments after the receiver.
+    pub methods: Vec<(Ident, usize)>,
+    /// The functions that are called as `Self::name(..)`.
+    pub associated: Vec<Ident>,
+    /// Calls of helpers that pass the `&mut` parameter itself, with the position of that argument.
+    pub mutable_arguments: Vec<(Path, usize)>,
+}
+
+impl Mentions {
+    /// The mentions in the functions of `item` whose lowered forms are among `texts`.
+    pub fn of<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>) -> Mentions {
+        let lowered = texts.into_iter().filter(|f| f.errors == 0).filter_map(|f| f.text.strip_prefix("(fn ")?.split(' ').next());
+        let mut collector = Collector { lowered: lowered.collect(), parameters: vec![], is_refutable: false, found: Mentions::default() };
+        match item {
+            Owner::Impl(item) => {
+                collector.type_parameters(&item.generics);
+                item.items.iter().for_each(|member| {
+                    if let syn::ImplItem::Fn(f) = member {
+                        collector.function(&f.sig, &f.block);
+                    }
+                });
+            }
+            Owner::Trait(item) => item.items.iter().for_each(|member| {
+                if let syn::TraitItem::Fn(syn::TraitItemFn { sig, default: Some(body), .. }) = member {
+                    collector.function(sig, body);
+                }
+            }),
+            Owner::Function(item) => collector.function(&item.sig, &item.block),
+        }
+        collector.found
+    }
+
+    /// The built-in types that ascriptions rely on, by the name as it is written.
+    pub fn built_in_types(&self) -> impl Iterator<Item = &Ident> {
+        let is_relied_on = |path: &&Path| match single(path).as_deref() {
+            Some(name) if self.type_parameters.iter().any(|p| p == name) => false,
+            Some(name) if CONTAINERS.contains(&name) => has_name(path.to_token_stream(), &INTEGERS),
+            Some(name) => name == "bool" || INTEGERS.contains(&name),
+            None => false,
+        };
+        self.types.iter().filter(is_relied_on).map(|path| &path.segments[0].ident)
+    }
+}
+
+/// An item with functions.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub enum Owner<'a> {
+    /// A process, round, specification, or the methods of a problem.
+    Impl(&'a syn::ItemImpl),
+    /// A problem.
+    Trait(&'a syn::ItemTrait),
+    /// A helper.
+    Function(&'a syn::ItemFn),
+}
+
+struct Collector<'a> {
+    /// The names of the functions that have a text.
+    lowered: Vec<&'a str>,
+    /// The parameters of the current function, and whether each has a `&mut` type.
+    parameters: Vec<(Ident, bool)>,
+    is_refutable: bool,
+    found: Mentions,
+}
+
+impl Collector<'_> {
+    fn type_parameters(&mut self, generics: &syn::Generics) {
+        self.found.type_parameters.extend(generics.type_params().map(|p| p.ident.unraw().to_string()));
+    }
+
+    fn function(&mut self, sig: &Signature, body: &Block) {
+        if !self.lowered.iter().any(|name| sig.ident.unraw() == name) {
+            return;
+        }
+        self.type_parameters(&sig.generics);
+        self.parameters.clear();
+        for input in &sig.inputs {
+            let FnArg::Typed(typed) = input else { continue };
+            if let Pat::Ident(name) = &*typed.pat {
+                self.parameters.push((name.ident.unraw(), matches!(&*typed.ty, Type::Reference(r) if r.mutability.is_some())));
+            }
+            self.visit_type(&typed.ty);
+        }
+        self.visit_return_type(&sig.output);
+        self.visit_block(body);
+    }
+
+    /// Whether the parameter that `e` names has a `&mut` type; `None` if `e` is no parameter.
+    fn parameter(&self, e: &Expr) -> Option<bool> {
+        match e {
+            Expr::Paren(e) => self.parameter(&e.expr),
+            Expr::Group(e) => self.parameter(&e.expr),
+            Expr::Path(e) => self.parameters.iter().find(|(name, _)| e.path.get_ident().is_some_and(|i| i.unraw() == *name)).map(|p| p.1),
+            _ => None,
+        }
+    }
+
+    fn constructor(&mut self, path: &Path) {
+        self.found.constructors.push((path.clone(), constructor(path)));
+    }
+
+    fn refutable(&mut self, pattern: &Pat) {
+        self.is_refutable = true;
+        self.visit_pat(pattern);
+        self.is_refutable = false;
+    }
+}
+
+impl<'ast> Visit<'ast> for Collector<'_> {
+    fn visit_attribute(&mut self, _: &'ast syn::Attribute) {}
+
+    fn visit_expr(&mut self, e: &'ast Expr) {
+        match e {
+            Expr::Path(path) if self.parameter(e).is_none() => match classify(path) {
+                Name::Some | Name::None | Name::Variant(_) | Name::Struct(_) => self.constructor(&path.path),
+                Name::Own(_) => self.found.associated.extend(path.path.segments.last().map(|s| s.ident.clone())),
+                _ => {}
+            },
+            Expr::Struct(e) => self.constructor(&e.path),
+            Expr::MethodCall(e) => self.found.methods.push((e.method.clone(), e.args.len())),
+            Expr::Call(call) => {
+                if let Expr::Path(callee) = crate::lower::strip(&call.func) {
+                    let mutable = call.args.iter().enumerate().filter(|(_, arg)| self.parameter(arg) == Some(true));
+                    let mutable: Vec<(Path, usize)> = mutable.map(|(k, _)| (callee.path.clone(), k)).collect();
+                    self.found.mutable_arguments.extend(mutable);
+                }
+            }
+            Expr::Let(e) => {
+                self.refutable(&e.pat);
+                return self.visit_expr(&e.expr);
+            }
+            Expr::Closure(e) => {
+                let before = self.found.types.len();
+                e.inputs.iter().for_each(|input| self.visit_pat(input));
+                self.found.closure_types.extend_from_slice(&self.found.types[before..]);
+                self.visit_return_type(&e.output);
+                return self.visit_expr(&e.body);
+            }
+            _ => {}
+        }
+        visit::visit_expr(self, e);
+    }
+
+    fn visit_arm(&mut self, arm: &'ast syn::Arm) {
+        match &arm.pat {
+            Pat::Guard(guarded) => {
+                self.refutable(&guarded.pat);
+                self.visit_expr(&guarded.guard);
+            }
+            pattern => self.refutable(pattern),
+        }
+        self.visit_expr(&arm.body);
+    }
+
+    fn visit_pat(&mut self, pattern: &'ast Pat) {
+        match pattern {
+            Pat::Ident(name) if name.ident.unraw() == "None" => self.constructor(&name.ident.clone().into()),
+            Pat::Ident(name) if self.is_refutable => self.found.refutable_bindings.push(name.ident.clone()),
+            Pat::Path(pattern) => self.constructor(&pattern.path),
+            Pat::TupleStruct(pattern) => self.constructor(&pattern.path),
+            Pat::Struct(pattern) => self.constructor(&pattern.path),
+            _ => {}
+        }
+        visit::visit_pat(self, pattern);
+    }
+
+    fn visit_type_path(&mut self, ty: &'ast syn::TypePath) {
+        if ty.qself.is_none() {
+            self.found.types.push(ty.path.clone());
+        }
+        visit::visit_type_path(self, ty);
+    }
+}
