@@ -1,9 +1,9 @@
-//! From the IR of an algorithm to its verification conditions.
+//! From an algorithm to its verification conditions.
 //!
-//! [`lower`] reads an [`Algorithm`] and writes a [`Problem`]: a condition for every claim of the specification, over symbols named after
-//! the algorithm's fields. Passes: `symbols` turns sorts into symbols, `eval` (with `operators`, `methods`, `mailbox`, `system`, `faults`)
-//! turns the IR into terms, `rounds` makes the relation of a round, `conditions`, `liveness`, `halted` and `duties` put hypotheses and
-//! goals together.
+//! [`lower`] reads the typed program of an [`Algorithm`] and writes a [`Problem`]: a condition for every claim of the specification, over
+//! symbols named after the algorithm's fields. `symbols` turns sorts into symbols. `eval` turns expressions into terms, with `patterns`,
+//! `operators`, and `builtins` for the operations of the table. `rounds` makes the relation of a round. `conditions`, `liveness`, `halted`
+//! and `duties` put hypotheses and goals together.
 //!
 //! Worked example: One-Third Rule's `inductive/Exchange/locked` assumes the invariants over `x`, `has_decision`, `decision`, the
 //! relation
@@ -24,8 +24,8 @@
 //! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`: the ladder (`liveness`)
 //! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase (`halted`)
 //! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase (`blocking`)
-//! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no number beyond its word, no division by zero, no `match` without an arm, no
-//!   rotation over more processes than there are
+//! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an arm, no rotation
+//!   over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
@@ -55,6 +55,7 @@
 
 mod blocking;
 mod bounds;
+mod builtins;
 mod conditions;
 mod coverage;
 mod duties;
@@ -64,12 +65,15 @@ mod halted;
 mod lattice;
 mod liveness;
 mod mailbox;
-mod methods;
 mod occurs;
 mod operators;
+mod options;
+mod patterns;
 #[expect(dead_code, unused_imports, reason = "only the cross-check reads the record")]
 pub(crate) mod record;
+mod rotations;
 mod rounds;
+mod sets;
 mod simplify;
 mod symbols;
 mod system;
@@ -87,7 +91,7 @@ use crate::term::Terms;
 use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::widths::with_widths;
+use heardof_core::typed::Typed;
 use std::time::Duration;
 use world::World;
 pub(crate) use world::requests;
@@ -125,16 +129,9 @@ pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
 
 /// The error says why the algorithm has no symbols.
 fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<(Problem, Coverage), String> {
-    let words_matter = words::matter(algorithm).map_err(|error| error.to_string())?;
-    let wide = with_widths(algorithm).map_err(|error| error.to_string())?;
-    let algorithm = wide.as_ref().unwrap_or(algorithm);
-    let over_lattice = lattice::abstracted(algorithm);
-    let start = || World::new(over_lattice.as_ref().unwrap_or(algorithm), words_matter).map(Assembly::new);
+    let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
+    let start = || World::new(&typed).map(Assembly::new);
     let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())??;
-    if over_lattice.is_some() {
-        // `symbols::LATTICE`
-        assembly.world.terms.declare_sort("element");
-    }
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {

@@ -14,7 +14,8 @@ use crate::pieces::goals;
 use crate::requirement::{Coverage, Subject};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
-use heardof_core::ir::{self, Algorithm, Boundary, Pos, Speaks};
+use heardof_core::ir::{self, Boundary, Pos, Speaks};
+use heardof_core::typed::Typed;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a specification function is asked about.
@@ -29,7 +30,7 @@ pub(crate) enum When {
 /// The conditions of an algorithm while they are put together.
 pub(super) struct Assembly<'a> {
     pub(super) world: World<'a>,
-    pub(super) algorithm: &'a Algorithm,
+    pub(super) algorithm: &'a Typed,
     specs: BTreeMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
     relations: BTreeMap<(usize, usize), Lowered<Relation>>,
     pub(super) conditions: Vec<Condition>,
@@ -129,7 +130,7 @@ impl<'a> Assembly<'a> {
             }
             (Speaks::Size, _) => {
                 let n = eval.terms().n();
-                let parameters = eval.world.parameters.clone().at(&mut eval.world.terms, &[]);
+                let parameters = eval.world.parameter_values();
                 vec![Value::Scalar(n), parameters]
             }
             (speaks, _) => {

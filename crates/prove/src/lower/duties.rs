@@ -1,7 +1,7 @@
 //! Proof obligations besides the specification: every operation is defined, and `ready` enforces the predicates that safety relies on.
 //!
 //! Well-definedness: on every path of `init`, `halted`, `coordinator`, `send`, `update`, `ready` and of the specification, `a - b` has
-//! `b ≤ a`, a divisor is not zero, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
+//! `b ≤ a`, no result overflows, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
 //! known where the function is evaluated: a constraint on parameters must be defined for all parameters, a property where the invariants
 //! hold. What is taken from a mailbox is an option and needs no condition; that no count passes 2^64 is an assumption.
 //!
@@ -20,7 +20,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::Sort;
-use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind};
+use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
+use heardof_core::typed::Function;
 
 impl<'a> Assembly<'a> {
     /// No operation is undefined.
@@ -135,7 +136,7 @@ impl<'a> Assembly<'a> {
         let draft = self.draft(0);
         let phase = self.world.phase(Place::HERE);
         let before = (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
-        match Eval::new(&mut self.world).of_phase(function, phase) {
+        match Eval::new(&mut self.world).coordinator_obligations(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
             Ok(obligations) if obligations.is_empty() => (self.world.terms, self.world.rotations, self.world.facts) = before,
             Ok(obligations) => obligations.iter().for_each(|o| self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)),

@@ -1,19 +1,23 @@
-//! Symbolic evaluation of the IR: expressions to [`Value`]s, paths to conditions.
+//! Symbolic evaluation of the typed program: expressions to [`Value`]s, paths to conditions.
 //!
-//! The evaluator follows the interpreter of the core step by step, with terms for values. Both branches of a choice are followed and
-//! what they assign is merged. `path` holds what must be true for control to come here, `known` that and whatever else is true where the
-//! value matters: the premise of an `implies`, whose conclusion Rust evaluates all the same. Formulas are simplified by what is known; what
-//! has to be defined is evaluated again without such a premise.
+//! Evaluation proceeds as in the evaluator of the core, with terms for values. Both branches of a choice are followed, and their
+//! assignments are merged. `path` holds the conditions under which control reaches the expression. `known` also holds the premises of
+//! enclosing `implies`, and simplifies formulas.
+//!
+//! Code that runs conditionally or repeatedly without being a branch (a closure, a guard, the right operand of `&&` or `||`) may assign only
+//! to its own variables: see [`Eval::read_only`].
 //!
 //! Worked example: in `if let Some(v) = mailbox.from(c) { p.x = v.clone(); }` the condition is `c ∈ HO(i) ∧ has_vote(c)`, the pattern
 //! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
 use super::bounds::{Usage, check_value};
+use super::builtins::closure;
 use super::simplify::under;
-use super::value::{Fit, Value, merge};
-use super::world::{Lowered, Place, Trouble, Waiting, World};
-use crate::term::{Sort, Term, TermNode, Terms, Var};
-use heardof_core::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
+use super::value::{Fit, Value, is_true, merge};
+use super::world::{Lowered, Place, Trouble, World};
+use crate::term::{Term, TermNode, Terms, Var};
+use heardof_core::ir::{Op, Pos};
+use heardof_core::typed::{Arm, Expr, Function, Lambda, Node, Variable};
 
 /// The evaluating process and its round: what `ctx` stands for.
 #[derive(Clone, Copy, Debug)]
@@ -41,6 +45,32 @@ pub(super) struct Obligation {
     pub(super) formula: Term,
 }
 
+/// What an operation computes from the elements that satisfy its closure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Quantifier {
+    Forall,
+    Exists,
+    Count,
+    /// The set of these elements.
+    Collect,
+}
+
+impl Quantifier {
+    /// The result over the values of `variables` that satisfy `among`. `Count` and `Collect` take one variable.
+    pub(super) fn of(self, terms: &mut Terms, variables: &[Var], among: Term, holds: Term) -> Value {
+        let body = if self == Quantifier::Forall { terms.implies(among, holds) } else { terms.and([among, holds]) };
+        match self {
+            Quantifier::Forall => Value::Scalar(terms.forall(variables, body)),
+            Quantifier::Exists => Value::Scalar(terms.exists(variables, body)),
+            Quantifier::Count => {
+                let set = terms.comprehension(variables[0], body);
+                Value::Scalar(terms.card(set))
+            }
+            Quantifier::Collect => Value::Set(Some(terms.comprehension(variables[0], body))),
+        }
+    }
+}
+
 /// One evaluation. After an error it is not to be used any more: assumptions of where the error occurred are still in place.
 pub(super) struct Eval<'w, 'a> {
     pub(super) world: &'w mut World<'a>,
@@ -51,9 +81,14 @@ pub(super) struct Eval<'w, 'a> {
     pub(super) scope: Vec<Var>,
     pub(super) known: Vec<Term>,
     path: Vec<Term>,
-    vars: Vec<(&'a str, Value)>,
+    /// The variables in scope, by id.
+    vars: Vec<(u32, Value)>,
+    /// How many of `vars` must not be assigned.
+    read_only: usize,
     /// Whether what is evaluated has to be defined, or is evaluated for its value only.
-    pub(super) owes: bool,
+    owes: bool,
+    /// How many side conditions and branches were skipped. Each skipped branch may contain side conditions.
+    skipped: usize,
     pub(super) obligations: Vec<Obligation>,
     usage: Usage,
 }
@@ -70,7 +105,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn new(world: &'w mut World<'a>) -> Self {
         let (systems, heard) = ([None; 2], [None; 2]);
         let (scope, known, path, vars, obligations, usage) = Default::default();
-        Eval { world, me: None, systems, heard, scope, known, path, vars, owes: true, obligations, usage }
+        Eval { world, me: None, systems, heard, scope, known, path, vars, read_only: 0, owes: true, skipped: 0, obligations, usage }
     }
     pub(super) fn terms(&mut self) -> &mut Terms {
         &mut self.world.terms
@@ -94,12 +129,20 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn comes_with(&self, t: Term) -> bool {
         self.known.contains(&t) && self.path.contains(&t)
     }
-    /// What holds where the value of what follows matters. Control comes there all the same: nothing may be owed.
-    pub(super) fn suppose(&mut self, t: Term) -> Mark {
-        let mark = Mark(self.known.len(), self.path.len());
-        let parts = self.world.terms.conjuncts(t);
+    /// The formula of `e`, simplified by `premise`. Control reaches `e` whether the premise holds or not.
+    pub(super) fn formula_supposing(&mut self, premise: Term, e: &'a Expr) -> Lowered<Term> {
+        let (mark, skipped) = (Mark(self.known.len(), self.path.len()), self.skipped);
+        let owes = std::mem::replace(&mut self.owes, false);
+        let parts = self.world.terms.conjuncts(premise);
         self.known.extend(parts);
-        mark
+        let formula = self.read_only(|eval| eval.formula(e))?;
+        self.release(mark);
+        self.owes = owes;
+        // Side conditions must hold without the premise, so a second evaluation collects them.
+        if owes && self.skipped > skipped {
+            self.eval(e)?;
+        }
+        Ok(formula)
     }
     pub(super) fn release(&mut self, mark: Mark) {
         self.known.truncate(mark.0);
@@ -112,6 +155,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// Notes that `side` must hold here.
     pub(super) fn demand(&mut self, what: &'static str, at: Pos, side: Term) {
         if !self.owes {
+            self.skipped += 1;
             return;
         }
         let side = self.here(side);
@@ -121,9 +165,42 @@ impl<'w, 'a> Eval<'w, 'a> {
         let body = terms.implies(premise, side);
         let formula = terms.forall(&scope, body);
         let obligation = Obligation { what, at, formula };
-        if !super::value::is_true(&self.world.terms, formula) && !self.obligations.contains(&obligation) {
+        if !is_true(&self.world.terms, formula) && !self.obligations.contains(&obligation) {
             self.obligations.push(obligation);
         }
+    }
+
+    // Variables.
+
+    pub(super) fn declare(&mut self, variable: &Variable, value: Value) {
+        self.vars.push((variable.id, value));
+    }
+    /// The index of a variable in `vars`.
+    fn slot(&self, at: Pos, variable: &Variable) -> Lowered<usize> {
+        let slot = self.vars.iter().rposition(|(id, _)| *id == variable.id);
+        slot.map_or_else(|| trouble(at, format!("`{}` is not bound", variable.name)), Ok)
+    }
+    /// Evaluates code that Rust does not run exactly once. An assignment to a variable that is in scope now is an error there, because
+    /// it would take effect unconditionally.
+    pub(super) fn read_only<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+        let outer = std::mem::replace(&mut self.read_only, self.vars.len());
+        let result = work(self);
+        self.read_only = outer;
+        result
+    }
+    pub(super) fn assign(&mut self, place: &'a Expr, value: Value) -> Lowered<()> {
+        if let Node::Field(of, member) = &place.node {
+            let mut whole = self.eval(of)?;
+            *self.fit(place.at, whole.field_mut(member.index))? = value;
+            return self.assign(of, whole);
+        }
+        let Some(variable) = place.variable() else { return trouble(place.at, "cannot assign to this expression") };
+        let slot = self.slot(place.at, variable)?;
+        if slot < self.read_only {
+            return trouble(place.at, format!("an assignment to `{}` inside a condition or a closure is unsupported", variable.name));
+        }
+        self.vars[slot].1 = value;
+        Ok(())
     }
 
     // Functions.
@@ -141,21 +218,42 @@ impl<'w, 'a> Eval<'w, 'a> {
         if function.params.len() != arguments.len() {
             return trouble(body.at, format!("`{}` takes {} arguments", function.name, function.params.len()));
         }
-        let parameters = function.params.iter().map(String::as_str).zip(arguments).collect();
+        let parameters = function.params.iter().map(|variable| variable.id).zip(arguments).collect();
         let outer = std::mem::replace(&mut self.vars, parameters);
+        let read_only = std::mem::take(&mut self.read_only);
         let result = self.eval(body);
+        self.read_only = read_only;
         let inner = std::mem::replace(&mut self.vars, outer);
         Ok((result?, inner.into_iter().take(function.params.len()).map(|(_, v)| v).collect()))
     }
     pub(super) fn apply(&mut self, at: Pos, lambda: &'a Lambda, arguments: Vec<Value>) -> Lowered<Value> {
         let scope = self.vars.len();
-        for ((pattern, _), argument) in lambda.params.iter().zip(arguments) {
-            let fits = self.bind(at, pattern, argument)?;
-            self.demand("match", at, fits);
-        }
-        let result = self.eval(&lambda.body);
+        let result = self.read_only(|eval| {
+            for ((pattern, _), argument) in lambda.params.iter().zip(arguments) {
+                eval.bind_irrefutable(at, pattern, argument)?;
+            }
+            eval.eval(&lambda.body)
+        });
         self.vars.truncate(scope);
         result
+    }
+    /// Applies a closure that Rust calls only if `condition` holds.
+    pub(super) fn apply_if(&mut self, at: Pos, condition: Term, function: &'a Expr, argument: Value) -> Lowered<Value> {
+        let mark = self.assume(condition);
+        let result = self.apply(at, closure(function)?, vec![argument])?;
+        self.release(mark);
+        Ok(result)
+    }
+    /// Quantifies a closure over the values of `variables` that satisfy `among`.
+    pub(super) fn quantify(&mut self, at: Pos, quantifier: Quantifier, variables: &[Var], among: Term, test: &'a Lambda) -> Lowered<Value> {
+        let arguments = variables.iter().map(|variable| Value::Scalar(self.terms().var(*variable))).collect();
+        let depth = self.scope.len();
+        self.scope.extend(variables);
+        let mark = self.assume(among);
+        let holds = self.test(at, test, arguments)?;
+        self.release(mark);
+        self.scope.truncate(depth);
+        Ok(quantifier.of(self.terms(), variables, among, holds))
     }
     /// A closure's result as a formula.
     pub(super) fn test(&mut self, at: Pos, lambda: &'a Lambda, arguments: Vec<Value>) -> Lowered<Term> {
@@ -181,6 +279,12 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(self.here(t))
     }
 
+    /// `if c { a } else { b }`
+    pub(super) fn merged(&mut self, at: Pos, c: Term, a: Value, b: Value) -> Lowered<Value> {
+        let merged = merge(self.terms(), c, a, b);
+        self.fit(at, merged)
+    }
+
     pub(super) fn eval(&mut self, e: &'a Expr) -> Lowered<Value> {
         self.usage.enter(e.at)?;
         let result = self.eval_node(e).and_then(|value| check_value(&self.world.terms, e.at, &value).map(|()| value));
@@ -190,54 +294,38 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
     fn eval_node(&mut self, e: &'a Expr) -> Lowered<Value> {
         Ok(match &e.node {
-            ExprNode::Nat(k) => Value::Scalar(self.written(e.at, *k)?),
-            ExprNode::Bool(b) => Value::Scalar(self.terms().bool(*b)),
-            ExprNode::Unit => Value::Unit,
-            ExprNode::Var(name) => match self.vars.iter().rev().find(|(n, _)| n == name) {
-                Some((_, value)) => value.clone(),
-                None => return trouble(e.at, format!("`{name}` is not bound")),
-            },
-            ExprNode::Field(of, name) => {
+            Node::Nat(k) => Value::Scalar(self.integer_literal(e, *k)?),
+            Node::Bool(b) => Value::Scalar(self.terms().bool(*b)),
+            Node::Unit => Value::Unit,
+            Node::Var(variable) => self.vars[self.slot(e.at, variable)?].1.clone(),
+            Node::Field(of, member) => {
                 let of = self.eval(of)?;
-                self.field(e.at, of, name)?
+                self.fit(e.at, of.field(member.index))?.clone()
             }
-            ExprNode::Index(of, i) => {
-                let (of, i) = (self.eval(of)?, self.scalar(i)?);
-                let Value::System(k) = of else { return trouble(e.at, "only a system can be indexed") };
-                self.state_of(e.at, k, i)?
+            Node::Index(system, process) => {
+                let (place, process) = (self.system(system)?, self.scalar(process)?);
+                self.state_of(e.at, place, process)?
             }
-            ExprNode::Call(name, arguments) => self.free_call(e.at, name, arguments)?,
-            ExprNode::Method(name, receiver, arguments) => self.method(e.at, name, receiver, arguments)?,
-            ExprNode::Op(Op::And, ..) | ExprNode::LetCond(..) => {
-                let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
-                let c = self.condition(e)?;
-                self.release(mark);
-                self.vars.truncate(scope);
-                Value::Scalar(c)
+            Node::Call(callee, arguments) => {
+                let arguments = self.eval_all(arguments)?;
+                self.call(self.world.algorithm.function(*callee), arguments)?
             }
-            ExprNode::Op(Op::Or, a, b) => self.disjunction(a, b)?,
-            ExprNode::Op(op, a, b) => {
-                let (a, b) = (self.eval(a)?, self.eval(b)?);
-                self.operate(e.at, *op, a, b)?
-            }
-            ExprNode::Not(inner) => {
+            Node::Builtin(op, arguments) => self.builtin(e.at, *op, arguments)?,
+            Node::Op(op, a, b) => Value::Scalar(self.operation(e, *op, a, b)?),
+            Node::LetCond(..) => Value::Scalar(self.closed_condition(e)?),
+            Node::Not(inner) => {
                 let t = self.formula(inner)?;
                 Value::Scalar(self.terms().not(t))
             }
-            ExprNode::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
-            ExprNode::Struct(name, fields, base) => self.structure(e.at, name, fields, base.as_deref())?,
-            ExprNode::Variant(name, fields) => match (self.variant(e.at, name, fields)?, fields.as_slice()) {
-                // Of the results of `ready`, only `Sync` has a field.
-                (Value::Progress { .. }, [(_, count)]) if self.world.waiting == Waiting::BlockOrSync => self.sync(count)?,
-                (value, _) => value,
-            },
-            ExprNode::Tuple(items) => Value::Tuple(items.iter().map(|e| self.eval(e)).collect::<Lowered<_>>()?),
-            ExprNode::If(c, a, b) => self.choice(e.at, c, a, b)?,
-            ExprNode::Match(of, arms) => {
+            Node::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
+            Node::Construct(constructor, fields, base) => self.construct(e, *constructor, fields, base.as_deref())?,
+            Node::Tuple(items) => Value::Tuple(self.eval_all(items)?),
+            Node::If(c, a, b) => self.choice(e.at, c, a, b)?,
+            Node::Match(of, arms) => {
                 let of = self.eval(of)?;
                 self.arms(e.at, of, arms)?
             }
-            ExprNode::Block(items) => {
+            Node::Block(items) => {
                 let scope = self.vars.len();
                 let mut last = Value::Unit;
                 for item in items {
@@ -246,52 +334,42 @@ impl<'w, 'a> Eval<'w, 'a> {
                 self.vars.truncate(scope);
                 last
             }
-            ExprNode::Let(pattern, of) => {
+            Node::Let(pattern, of) => {
                 let value = self.eval(of)?;
-                let fits = self.bind(e.at, pattern, value)?;
-                self.demand("match", e.at, fits);
+                self.bind_irrefutable(e.at, pattern, value)?;
                 Value::Unit
             }
-            ExprNode::Set(place, of) => {
+            Node::Set(place, of) => {
                 let value = self.eval(of)?;
                 self.assign(place, value)?;
                 Value::Unit
             }
         })
     }
-
-    /// `Sync(count)` blocks while fewer processes are known to be in the round: the process itself and those that it hears.
-    fn sync(&mut self, count: &'a Expr) -> Lowered<Value> {
-        let Some(Moment { id, step: Some(step), .. }) = self.me else { return trouble(count.at, "`Sync` outside of a round") };
-        let (count, heard) = (self.scalar(count)?, self.world.heard(step, id)?);
-        let terms = self.terms();
-        let itself = terms.singleton(id, Sort::Process);
-        let known = terms.union(heard, itself);
-        let size = terms.card(known);
-        Ok(Value::Progress { blocks: terms.lt(size, count) })
+    fn eval_all(&mut self, expressions: &'a [Expr]) -> Lowered<Vec<Value>> {
+        expressions.iter().map(|e| self.eval(e)).collect()
     }
 
-    /// `a || b`, left to right.
-    fn disjunction(&mut self, a: &'a Expr, b: &'a Expr) -> Lowered<Value> {
-        let a = self.formula(a)?;
-        let not_a = self.terms().not(a);
-        let mark = self.assume(not_a);
-        let b = self.formula(b)?;
+    /// A condition that guards nothing: its assumptions and variables end with it.
+    pub(super) fn closed_condition(&mut self, e: &'a Expr) -> Lowered<Term> {
+        let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
+        let c = self.condition(e)?;
         self.release(mark);
-        Ok(Value::Scalar(self.terms().or([a, b])))
+        self.vars.truncate(scope);
+        Ok(c)
     }
 
     /// A condition, with what it assumes and binds left in place for what it guards.
     fn condition(&mut self, e: &'a Expr) -> Lowered<Term> {
         match &e.node {
-            ExprNode::Op(Op::And, a, b) => {
+            Node::Op(Op::And, a, b) => {
                 self.usage.enter(e.at)?;
                 let a = self.condition(a)?;
-                let b = self.condition(b)?;
+                let b = self.read_only(|eval| eval.condition(b))?;
                 self.usage.leave();
                 Ok(self.terms().and([a, b]))
             }
-            ExprNode::LetCond(pattern, of) => {
+            Node::LetCond(pattern, of) => {
                 let value = self.eval(of)?;
                 let c = self.bind(e.at, pattern, value)?;
                 let c = self.here(c);
@@ -323,10 +401,11 @@ impl<'w, 'a> Eval<'w, 'a> {
     ) -> Lowered<Value> {
         let (scope, mark) = within;
         let before = self.vars[..scope].to_vec();
+        self.skipped += usize::from(matches!(self.world.terms.node(c), TermNode::Bool(_)));
         let value_a = if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { Some(a(self)?) };
         self.vars.truncate(scope);
         self.release(mark);
-        if super::value::is_true(&self.world.terms, c) {
+        if is_true(&self.world.terms, c) {
             return value_a.map_or_else(|| trouble(at, "no branch is taken"), Ok);
         }
         let after_a = std::mem::replace(&mut self.vars, before);
@@ -338,13 +417,11 @@ impl<'w, 'a> Eval<'w, 'a> {
         let Some(value_a) = value_a else { return Ok(value_b) };
         for (k, (_, value)) in after_a.into_iter().enumerate() {
             if self.vars[k].1 != value {
-                let merged = merge(&mut self.world.terms, c, value, self.vars[k].1.clone());
-                self.vars[k].1 = self.fit(at, merged)?;
+                self.vars[k].1 = self.merged(at, c, value, self.vars[k].1.clone())?;
                 check_value(&self.world.terms, at, &self.vars[k].1)?;
             }
         }
-        let merged = merge(&mut self.world.terms, c, value_a, value_b);
-        self.fit(at, merged)
+        self.merged(at, c, value_a, value_b)
     }
 
     /// The arms in order; rustc has checked that one of them fits, which is demanded again where it does not show.
@@ -355,149 +432,23 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut c = self.here(fits);
         self.assume(c);
         if let Some(guard) = &arm.guard {
-            let guard = self.condition(guard)?;
+            let guard = self.read_only(|eval| eval.condition(guard))?;
             c = self.terms().and([c, guard]);
         }
         if rest.is_empty() {
             self.release(mark);
-            self.demand("match", at, c);
+            if arm.guard.is_some() || !is_true(&self.world.terms, fits) {
+                self.demand("match", at, c);
+            }
             self.assume(c);
-            c = self.terms().bool(true);
-            return self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |_| Ok(Value::Unit));
+            let value = self.eval(&arm.body)?;
+            self.vars.truncate(scope);
+            self.release(mark);
+            return Ok(value);
         }
         self.usage.enter(at)?;
         let value = self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest));
         self.usage.leave();
         value
-    }
-
-    fn field(&mut self, at: Pos, of: Value, name: &str) -> Lowered<Value> {
-        let found = match &of {
-            Value::Struct(_, fields) => fields.iter().find(|(n, _)| *n == name).map(|(_, v)| v.clone()),
-            Value::Tuple(items) => name.parse::<usize>().ok().and_then(|k| items.get(k).cloned()),
-            _ => None,
-        };
-        found.map_or_else(|| trouble(at, format!("no field `{name}`")), Ok)
-    }
-
-    pub(super) fn assign(&mut self, place: &'a Expr, value: Value) -> Lowered<()> {
-        match &place.node {
-            ExprNode::Var(name) => match self.vars.iter_mut().rev().find(|(n, _)| n == name) {
-                Some((_, target)) => {
-                    *target = value;
-                    Ok(())
-                }
-                None => trouble(place.at, format!("`{name}` is not bound")),
-            },
-            ExprNode::Field(of, name) => {
-                let mut whole = self.eval(of)?;
-                let target = match &mut whole {
-                    Value::Struct(_, fields) => fields.iter_mut().find(|(n, _)| n == name).map(|(_, v)| v),
-                    Value::Tuple(items) => name.parse::<usize>().ok().and_then(|k| items.get_mut(k)),
-                    _ => None,
-                };
-                match target {
-                    Some(target) => *target = value,
-                    None => return trouble(place.at, format!("no field `{name}`")),
-                }
-                self.assign(of, whole)
-            }
-            _ => trouble(place.at, "cannot assign to this expression"),
-        }
-    }
-
-    /// When a pattern fits; its names are bound whether it does or not.
-    fn bind(&mut self, at: Pos, pattern: &'a Pat, value: Value) -> Lowered<Term> {
-        Ok(match (pattern, value) {
-            (Pat::Wild, _) => self.terms().bool(true),
-            (Pat::Bind(name), value) => {
-                self.vars.push((name, value));
-                self.terms().bool(true)
-            }
-            (Pat::At(name, pattern), value) => {
-                self.vars.push((name, value.clone()));
-                self.bind(at, pattern, value)?
-            }
-            (Pat::Or(patterns), value) => {
-                let (scope, mut cases) = (self.vars.len(), vec![]);
-                for pattern in patterns {
-                    cases.push(self.bind(at, pattern, value.clone())?);
-                }
-                if self.vars.len() > scope {
-                    return trouble(at, "names in alternatives of a pattern are unsupported");
-                }
-                self.terms().or(cases)
-            }
-            (Pat::Nat(k), Value::Scalar(t)) => {
-                let k = self.written(at, *k)?;
-                self.terms().eq(t, k)
-            }
-            (Pat::Bool(b), Value::Scalar(t)) => {
-                if *b {
-                    t
-                } else {
-                    self.terms().not(t)
-                }
-            }
-            (Pat::Tuple(patterns), Value::Tuple(values)) if patterns.len() == values.len() => {
-                let fits = patterns.iter().zip(values).map(|(p, v)| self.bind(at, p, v)).collect::<Lowered<Vec<_>>>()?;
-                self.terms().and(fits)
-            }
-            (Pat::Variant(name, fields), value @ (Value::Option { .. } | Value::Optional(_))) => {
-                let Some((some, value)) = value.parts(self.terms()) else { return trouble(at, "not an option") };
-                match (name.as_str(), fields.as_slice(), value) {
-                    ("None", [], _) => self.terms().not(some),
-                    ("Some", [(_, pattern)], Some(value)) => {
-                        let fits = self.bind(at, pattern, value)?;
-                        self.terms().and([some, fits])
-                    }
-                    // The literal `None`: what the pattern binds is never looked at.
-                    ("Some", [(_, Pat::Wild | Pat::Bind(_))], None) => {
-                        self.nothing(fields);
-                        self.terms().bool(false)
-                    }
-                    _ => return trouble(at, format!("the pattern `{name}` on an option")),
-                }
-            }
-            (Pat::Variant(name, fields), Value::Enum(type_name, tag, variants)) => {
-                self.bind_variant(at, (name, fields), (type_name, tag, variants))?
-            }
-            (Pat::Struct(_, fields), Value::Struct(_, values)) => {
-                let mut fits = vec![];
-                for (name, pattern) in fields {
-                    let Some((_, value)) = values.iter().find(|(n, _)| n == name) else { return trouble(at, format!("no field `{name}`")) };
-                    fits.push(self.bind(at, pattern, value.clone())?);
-                }
-                self.terms().and(fits)
-            }
-            (pattern, value) => return trouble(at, format!("cannot match {value:?} with the pattern {pattern:?}")),
-        })
-    }
-
-    fn nothing(&mut self, fields: &'a [(String, Pat)]) {
-        if let [(_, Pat::Bind(name))] = fields {
-            self.vars.push((name, Value::Unit));
-        }
-    }
-
-    fn bind_variant(
-        &mut self,
-        at: Pos,
-        (name, patterns): (&str, &'a [(String, Pat)]),
-        (type_name, tag, variants): (&'static str, Term, Vec<Option<Vec<Value>>>),
-    ) -> Lowered<Term> {
-        let variant = name.rsplit("::").next().unwrap_or(name);
-        let shape = self.world.shapes.get(&format!("{type_name}::{variant}")).cloned();
-        let Some((shape, (k, _))) = shape.and_then(|s| s.variant.map(|v| (s, v))) else {
-            return trouble(at, format!("unknown variant `{name}`"));
-        };
-        let number = self.terms().int(k as i64);
-        let mut fits = vec![self.terms().eq(tag, number)];
-        for (field, pattern) in patterns {
-            let value = shape.fields.iter().position(|n| n == field).and_then(|f| variants.get(k)?.as_ref()?.get(f).cloned());
-            let Some(value) = value else { return trouble(at, format!("the field `{field}` of `{name}` is not known here")) };
-            fits.push(self.bind(at, pattern, value)?);
-        }
-        Ok(self.terms().and(fits))
     }
 }

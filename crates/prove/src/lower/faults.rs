@@ -20,12 +20,13 @@ use super::world::{Fact, Lowered, Place, World};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term};
-use heardof_core::ir::{Pos, Round};
+use heardof_core::ir::Pos;
+use heardof_core::typed::Round;
 
 /// The faults of the algorithm: one model for all n and parameters, so its text chooses by no condition.
 pub(super) fn of(world: &mut World<'_>) -> Lowered<Faults> {
     let Some(function) = &world.algorithm.faults else { return Ok(Faults::Benign) };
-    let parameters = world.parameters.clone().at(&mut world.terms, &[]);
+    let parameters = world.parameter_values();
     let mut eval = Eval::new(world);
     let value = eval.call(function, vec![parameters])?;
     match value {
@@ -114,8 +115,9 @@ impl World<'_> {
             let of = Declared { arguments: &arguments, role: Role::Given };
             let prime = "'".repeat(step);
             let name = format!("{}_forged", round.name);
-            let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &round.message, of).map_err(place)?;
-            self.ranges(&symbols, &round.message, &arguments);
+            let message = self.abstracted(&round.message);
+            let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &message, of).map_err(place)?;
+            self.ranges(&symbols, &message, &arguments);
             self.corruption.forged.insert(key, symbols);
         }
         let forged = self.corruption.forged[&key].at(&mut self.terms, &[j, receiver]);

@@ -119,7 +119,7 @@ impl Assembly<'_> {
 
     /// Whether process `p` has all of its outputs; none if it would not pass them on.
     pub(super) fn outputs(&mut self, p: Term) -> Lowered<Option<Term>> {
-        let algorithm = self.algorithm;
+        let algorithm = &self.algorithm.source;
         let state = self.world.state_at(0, p)?;
         let Value::Struct(_, fields) = &state else { return Ok(None) };
         let names: Vec<&str> = algorithm.fields.iter().filter(|field| field.output).map(|field| field.name).collect();

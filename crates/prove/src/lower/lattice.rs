@@ -12,7 +12,7 @@
 //! Where an algorithm has two such parameters, their elements are of one sort: two semilattices, one placed above the other, form a
 //! semilattice.
 
-use super::eval::Eval;
+use super::eval::{Eval, trouble};
 use super::symbols::{ELEMENT, LATTICE};
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
@@ -20,7 +20,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term};
 use heardof_core::Sort as Data;
-use heardof_core::ir::{Algorithm, Expr, ExprNode};
+use heardof_core::ir::Algorithm;
+use heardof_core::typed::Expr;
 
 /// The sorts with which the type parameters that are semilattices are instantiated.
 pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
@@ -29,37 +30,8 @@ pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
     algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
 }
 
-/// The algorithm over an arbitrary semilattice, if it has a parameter that is one.
-pub(super) fn abstracted(algorithm: &Algorithm) -> Option<Algorithm> {
-    let lattices = lattices(algorithm);
-    if lattices.is_empty() {
-        return None;
-    }
-    let plain = |sort: &Data| without(sort, &lattices);
-    let mut a = algorithm.clone();
-    a.generics.iter_mut().for_each(|(.., sort)| *sort = plain(sort));
-    a.fields.iter_mut().for_each(|field| field.sort = plain(&field.sort));
-    [&mut a.state, &mut a.parameters, &mut a.request, &mut a.input].into_iter().for_each(|sort| *sort = plain(sort));
-    let functions = [&mut a.init].into_iter().chain(&mut a.halted).chain(&mut a.coordinator).chain(&mut a.faults).chain(&mut a.functions);
-    let rounds = a.rounds.iter_mut().flat_map(|r| {
-        r.message = plain(&r.message);
-        [&mut r.send, &mut r.update].into_iter().chain(&mut r.ready)
-    });
-    let specs = a.specs.iter_mut().map(|s| &mut s.function);
-    for function in functions.chain(rounds).chain(specs) {
-        if let Ok(body) = &mut function.body {
-            body.walk_mut(&mut |e| {
-                if let ExprNode::Lambda(l) = &mut e.node {
-                    l.sorts.iter_mut().for_each(|sort| *sort = plain(sort));
-                }
-            });
-        }
-    }
-    Some(a)
-}
-
 /// The sort with [`ELEMENT`] in the place of lattices.
-fn without(sort: &Data, lattices: &[Data]) -> Data {
+pub(super) fn without(sort: &Data, lattices: &[Data]) -> Data {
     let plain = |sort: &Data| without(sort, lattices);
     let boxed = |sort: &Data| Box::new(plain(sort));
     let fields = |fields: &[(&'static str, Data)]| fields.iter().map(|(name, sort)| (*name, plain(sort))).collect();
@@ -78,6 +50,20 @@ fn without(sort: &Data, lattices: &[Data]) -> Data {
 }
 
 impl World<'_> {
+    /// A sort of the algorithm as the formulas represent it.
+    pub(super) fn abstracted(&self, sort: &Data) -> Data {
+        without(sort, &self.lattice.sorts)
+    }
+    /// Whether the abstraction loses track of which values of a sort occur in a state: they are inside a lattice's elements, or they are
+    /// elements of one of several lattices, which share a sort in the formulas.
+    pub(super) fn lattices_obscure(&self, sort: &Data) -> bool {
+        let is_element = self.lattice.sorts.contains(sort);
+        let mut others = self.lattice.sorts.iter().filter(|lattice| *lattice != sort);
+        others.any(|lattice| {
+            let is_in_state = self.algorithm.source.state.any(&|part| part == lattice);
+            is_in_state && (is_element || lattice.any(&|part| part == sort))
+        })
+    }
     /// The order of the lattice.
     fn below(&mut self) -> Fun {
         if let Some(below) = self.lattice.below {
@@ -107,13 +93,28 @@ impl World<'_> {
 }
 
 impl<'a> Eval<'_, 'a> {
-    /// `a.join(b)` and `a.leq(b)`.
-    pub(super) fn of_lattice(&mut self, name: &str, a: Term, other: &'a Expr) -> Lowered<Value> {
-        let b = self.scalar(other)?;
-        if name == "leq" {
-            let below = self.world.at_or_below(a, b);
-            return Ok(Value::Scalar(self.here(below)));
+    /// The term of a value that is an element of an abstract lattice.
+    pub(super) fn lattice_element(&self, value: &Value) -> Option<Term> {
+        match value {
+            Value::Scalar(t) if self.world.terms.sort(*t) == LATTICE => Some(*t),
+            _ => None,
         }
+    }
+    /// The other operand of `join` or `leq`.
+    fn lattice_operand(&mut self, e: &'a Expr) -> Lowered<Term> {
+        let value = self.eval(e)?;
+        let mixed = || trouble(e.at, "combining a set with an element of a `JoinSemilattice` parameter is unsupported");
+        self.lattice_element(&value).map_or_else(mixed, Ok)
+    }
+    /// `a.leq(other)`
+    pub(super) fn lattice_leq(&mut self, a: Term, other: &'a Expr) -> Lowered<Value> {
+        let b = self.lattice_operand(other)?;
+        let below = self.world.at_or_below(a, b);
+        Ok(Value::Scalar(self.here(below)))
+    }
+    /// `a.join(other)`
+    pub(super) fn lattice_join(&mut self, a: Term, other: &'a Expr) -> Lowered<Value> {
+        let b = self.lattice_operand(other)?;
         // The scope is not enough: `halted` and `init` are also evaluated for a process whose variable is not in it.
         let mut variables = self.scope.clone();
         for variable in [a, b].iter().flat_map(|t| self.world.terms.free(*t)) {

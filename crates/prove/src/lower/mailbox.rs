@@ -16,8 +16,8 @@
 //!
 //! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest (docs/reasons/language.md).
 
-use super::eval::{Eval, Moment, trouble};
-use super::operators::lambda;
+use super::builtins::{closure, unsupported};
+use super::eval::{Eval, Moment, Quantifier, trouble};
 use super::simplify::{mentions, non_empty, under};
 use super::symbols::{Declared, LATTICE, Symbols};
 use super::value::{Fit, Mailbox, Value, at_most, equal, less};
@@ -25,7 +25,8 @@ use super::world::{Fact, Lowered, World};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms, Var};
-use heardof_core::ir::{Expr, Lambda, Pos, Round};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Builtin, Expr, Lambda, MailboxOp, Round, SystemOp};
 
 /// How a message is chosen.
 #[derive(Clone, Copy)]
@@ -84,7 +85,8 @@ impl<'a> Eval<'_, 'a> {
             Some(message) => message,
             None => {
                 let of = Declared { arguments: &[Sort::Process], role: Role::Given };
-                let symbols = Symbols::declare(&mut self.world.terms, ("unsent", ""), &round.message, of);
+                let sort = self.world.abstracted(&round.message);
+                let symbols = Symbols::declare(&mut self.world.terms, ("unsent", ""), &sort, of);
                 Box::new(self.fit(Pos::default(), symbols)?.at(self.terms(), &[j]))
             }
         };
@@ -115,19 +117,21 @@ impl<'a> Eval<'_, 'a> {
         Ok((opened, result?))
     }
 
-    pub(super) fn of_mailbox(&mut self, at: Pos, name: &str, m: &Mailbox, arguments: &'a [Expr]) -> Lowered<Value> {
-        let full = m;
-        let m = &Mailbox { guard: self.here(m.guard), ..m.clone() };
+    pub(super) fn of_mailbox(&mut self, at: Pos, op: MailboxOp, args: &'a [Expr]) -> Lowered<Value> {
+        let Value::Mailbox(full) = &self.eval(&args[0])? else { return trouble(at, "expected a mailbox") };
+        // Axioms hold on every path, so a message is chosen from `full`. All other operations use what is known on this path.
+        let m = &Mailbox { guard: self.here(full.guard), ..full.clone() };
         let set = self.terms().comprehension(m.sender, m.guard);
-        Ok(match (name, arguments) {
-            ("len", []) => Value::Scalar(self.terms().card(set)),
-            ("is_empty", []) => {
+        let choose = |eval: &mut Self, choice| eval.chosen(at, op.into(), full, choice);
+        Ok(match op {
+            MailboxOp::Len => Value::Scalar(self.terms().card(set)),
+            MailboxOp::IsEmpty => {
                 let some = self.is_there(m);
                 Value::Scalar(self.terms().not(some))
             }
-            ("senders", []) => Value::Set(Some(set)),
-            ("from", [q]) => {
-                let q = self.scalar(q)?;
+            MailboxOp::Senders => Value::Set(Some(set)),
+            MailboxOp::From => {
+                let q = self.scalar(&args[1])?;
                 let terms = &mut self.world.terms;
                 let mut of_q = |t: Term| {
                     let t = terms.renamed(t);
@@ -137,56 +141,43 @@ impl<'a> Eval<'_, 'a> {
                 let some = self.here(some);
                 Value::where_some(self.terms(), some, payload)
             }
-            ("count" | "any" | "all", _) => {
-                let test = lambda(at, arguments, 0)?;
-                let (j, holds) = self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
-                let terms = self.terms();
-                Value::Scalar(match name {
-                    "all" => {
-                        let body = terms.implies(j.guard, holds);
-                        terms.forall(&[j.sender], body)
-                    }
-                    _ => {
-                        let body = terms.and([j.guard, holds]);
-                        match name {
-                            "any" => terms.exists(&[j.sender], body),
-                            _ => {
-                                let set = terms.comprehension(j.sender, body);
-                                terms.card(set)
-                            }
-                        }
-                    }
-                })
+            MailboxOp::Count => self.over_messages(at, Quantifier::Count, m, closure(&args[1])?)?,
+            MailboxOp::Any => self.over_messages(at, Quantifier::Exists, m, closure(&args[1])?)?,
+            MailboxOp::All => self.over_messages(at, Quantifier::Forall, m, closure(&args[1])?)?,
+            MailboxOp::Map => {
+                let mapped = self.mapped(at, m, closure(&args[1])?)?;
+                let (some, payload) = self.option_parts(at, &mapped.payload)?;
+                let guard = self.terms().and([mapped.guard, some]);
+                Value::Mailbox(Mailbox { sender: mapped.sender, guard, payload: Box::new(payload.unwrap_or(Value::Unit)) })
             }
-            ("map", _) => {
-                let f = lambda(at, arguments, 0)?;
-                let (j, mapped) = self.each(m, |eval, j| eval.apply(at, f, vec![j.payload.clone()]))?;
-                let Some((some, payload)) = mapped.parts(self.terms()) else { return trouble(at, "`map` needs an option") };
-                let guard = self.terms().and([j.guard, some]);
-                Value::Mailbox(Mailbox { sender: j.sender, guard, payload: Box::new(payload.unwrap_or(Value::Unit)) })
+            MailboxOp::Join => {
+                let elements = self.mapped(at, full, closure(&args[1])?)?;
+                self.chosen(at, op.into(), &elements, Choice::Join)?
             }
-            _ => {
-                if name == "join" {
-                    let f = lambda(at, arguments, 0)?;
-                    let (j, payload) = self.each(full, |eval, j| eval.apply(at, f, vec![j.payload.clone()]))?;
-                    let joined = Mailbox { sender: j.sender, guard: j.guard, payload: Box::new(payload) };
-                    return self.chosen(at, name, &joined, Choice::Join);
-                }
-                let choice = match (name, arguments) {
-                    ("min", []) => Choice::Min,
-                    ("max", []) => Choice::Max,
-                    ("most_often", []) => Choice::MostOften { largest: false },
-                    ("pick", _) => Choice::Pick(lambda(at, arguments, 0)?),
-                    ("max_by_key", _) => Choice::ByKey(lambda(at, arguments, 0)?, Side::Largest),
-                    ("ranked", [k]) => Choice::Ranked(self.scalar(k)?),
-                    // Only mutants have these.
-                    ("most_often_largest", []) => Choice::MostOften { largest: true },
-                    ("min_by_key", _) => Choice::ByKey(lambda(at, arguments, 0)?, Side::Smallest),
-                    _ => return trouble(at, format!("`{name}` of a mailbox is unsupported")),
-                };
-                self.chosen(at, name, full, choice)?
+            MailboxOp::Min => choose(self, Choice::Min)?,
+            MailboxOp::Max => choose(self, Choice::Max)?,
+            MailboxOp::MostOften => choose(self, Choice::MostOften { largest: false })?,
+            MailboxOp::MostOftenLargest => choose(self, Choice::MostOften { largest: true })?,
+            MailboxOp::Pick => choose(self, Choice::Pick(closure(&args[1])?))?,
+            MailboxOp::MaxByKey => choose(self, Choice::ByKey(closure(&args[1])?, Side::Largest))?,
+            MailboxOp::MinByKey => choose(self, Choice::ByKey(closure(&args[1])?, Side::Smallest))?,
+            MailboxOp::Ranked => {
+                let rank = self.scalar(&args[1])?;
+                choose(self, Choice::Ranked(rank))?
             }
+            MailboxOp::MeanRanked | MailboxOp::Merge => return unsupported(at, op),
         })
+    }
+
+    fn over_messages(&mut self, at: Pos, quantifier: Quantifier, m: &Mailbox, test: &'a Lambda) -> Lowered<Value> {
+        let (j, holds) = self.each(m, |eval, j| eval.test(at, test, vec![j.payload.clone()]))?;
+        Ok(quantifier.of(self.terms(), &[j.sender], j.guard, holds))
+    }
+
+    /// The mailbox with `function` applied to each message.
+    fn mapped(&mut self, at: Pos, m: &Mailbox, function: &'a Lambda) -> Lowered<Mailbox> {
+        let (j, payload) = self.each(m, |eval, j| eval.apply(at, function, vec![j.payload.clone()]))?;
+        Ok(Mailbox { sender: j.sender, guard: j.guard, payload: Box::new(payload) })
     }
 
     /// Whether a mailbox, simplified by what is known, has a message: nothing where that is clear, a cardinality where its size was asked
@@ -214,7 +205,7 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// A message chosen from the mailbox: a new function of the receiver and its axiom.
-    fn chosen(&mut self, at: Pos, name: &str, m: &Mailbox, choice: Choice<'a>) -> Lowered<Value> {
+    fn chosen(&mut self, at: Pos, op: Builtin, m: &Mailbox, choice: Choice<'a>) -> Lowered<Value> {
         // What does not depend on the sender guards the axiom; what is known on this path must not go into it unguarded.
         let terms = &mut self.world.terms;
         let j = terms.var(m.sender);
@@ -226,7 +217,7 @@ impl<'a> Eval<'_, 'a> {
         let variables = self.scope.clone();
         let terms = &mut self.world.terms;
         let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
-        let symbols = Symbols::like(terms, name, &m.payload, Declared { arguments: &sorts, role: Role::Aggregate });
+        let symbols = Symbols::like(terms, op.name(), &m.payload, Declared { arguments: &sorts, role: Role::Aggregate });
         let symbols = self.fit(at, symbols)?;
         let arguments: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
         let value = symbols.at(self.terms(), &arguments);
@@ -256,7 +247,7 @@ impl<'a> Eval<'_, 'a> {
         let formula = terms.renamed(formula);
         let mut leaves = vec![];
         symbols.leaves(&mut leaves);
-        let label = Origin::Axiom(name).to_string();
+        let label = Origin::Axiom(op.name()).to_string();
         self.world.facts.extend(leaves.into_iter().map(|about| Fact { about, label: label.clone(), formula }));
         let some = match is_some {
             Some(is_some) => {
@@ -352,7 +343,7 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn joined_over_processes(&mut self, at: Pos, i: Var, guard: Term, payload: Value) -> Lowered<Value> {
         let all = Mailbox { sender: i, guard, payload: Box::new(payload) };
         if !self.scope.is_empty() {
-            return self.chosen(at, "join", &all, Choice::Join);
+            return self.chosen(at, SystemOp::Join.into(), &all, Choice::Join);
         }
         // What is the same join, of first states for instance, wherever it is said, is the same symbol.
         let canonical = match self.world.lattice.joining {
@@ -368,7 +359,7 @@ impl<'a> Eval<'_, 'a> {
         }
         // What is known on this path is not known where the symbol is met again.
         let known = std::mem::take(&mut self.known);
-        let joined = self.chosen(at, "join", &all, Choice::Join);
+        let joined = self.chosen(at, SystemOp::Join.into(), &all, Choice::Join);
         self.known = known;
         self.world.lattice.joins.push((all, joined.clone()?));
         joined

@@ -16,7 +16,7 @@ use super::simplify::under;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_core::ir::Round;
+use heardof_core::typed::Round;
 
 /// A round as formulas.
 #[derive(Clone, Debug)]

@@ -6,9 +6,9 @@
 //!
 //! A process that has halted neither hears nor is heard, and quantifiers over heard-of sets leave it out.
 
-use super::eval::{Eval, Hearing, Moment, trouble};
+use super::builtins::closure;
+use super::eval::{Eval, Hearing, Moment, Quantifier, trouble};
 use super::occurs::{Holder, occurs, pinned};
-use super::operators::lambda;
 use super::simplify::{direction, holds_of_sizes, mentions};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place};
@@ -16,14 +16,16 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
-use heardof_core::ir::{Expr, Lambda, Pat, Pos};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Expr, HeardOfOp, Lambda, Pattern, SystemOp};
 
 impl<'a> Eval<'_, 'a> {
-    fn place(&self, at: Pos, k: usize) -> Lowered<Place> {
-        self.systems[k].map_or_else(|| trouble(at, "no system here"), Ok)
+    /// The round boundary whose states an expression of type `System` refers to.
+    pub(super) fn system(&mut self, e: &'a Expr) -> Lowered<Place> {
+        let place = if let Value::System(k) = self.eval(e)? { self.systems[k] } else { None };
+        place.map_or_else(|| trouble(e.at, "no system here"), Ok)
     }
-    pub(super) fn state_of(&mut self, at: Pos, k: usize, process: Term) -> Lowered<Value> {
-        let place = self.place(at, k)?;
+    pub(super) fn state_of(&mut self, at: Pos, place: Place, process: Term) -> Lowered<Value> {
         self.has_state(at, process)?;
         self.world.state_at(place.copy, process)
     }
@@ -56,87 +58,55 @@ impl<'a> Eval<'_, 'a> {
 
     /// New variables, one for each parameter of a closure.
     fn variables(&mut self, l: &Lambda, sort: Sort) -> Vec<Var> {
-        let name = |pattern: &Pat| match pattern {
-            Pat::Bind(name) | Pat::At(name, _) => name.clone(),
-            _ => "e".to_string(),
+        let mut variable = |pattern: &Pattern| match pattern {
+            Pattern::Bind(variable) | Pattern::At(variable, _) => self.world.terms.variable(&variable.name, sort),
+            _ => self.world.terms.variable("e", sort),
         };
-        let names: Vec<String> = l.params.iter().map(|(pattern, _)| name(pattern)).collect();
-        names.iter().map(|name| self.world.terms.variable(name, sort)).collect()
+        l.params.iter().map(|(pattern, _)| variable(pattern)).collect()
     }
 
-    /// The quantifiers that systems and heard-of sets share, over processes that satisfy `among`.
-    fn quantified(
+    /// Quantifies a closure over the processes that satisfy `among`, with one process for each of its parameters.
+    fn over_processes(
         &mut self,
         at: Pos,
-        name: &str,
-        arguments: &'a [Expr],
-        among: &mut dyn FnMut(&mut Self, Term) -> Lowered<Term>,
-    ) -> Lowered<Option<Value>> {
-        if !matches!(name, "forall" | "exists" | "forall_pairs" | "count" | "set") {
-            return Ok(None);
-        }
-        let l = lambda(at, arguments, 0)?;
-        let variables = self.variables(l, Sort::Process);
+        quantifier: Quantifier,
+        test: &'a Expr,
+        among: impl Fn(&mut Self, Term) -> Lowered<Term>,
+    ) -> Lowered<Value> {
+        let test = closure(test)?;
+        let variables = self.variables(test, Sort::Process);
         let processes: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
-        let mut premises = vec![];
-        for p in &processes {
-            premises.push(among(self, *p)?);
-        }
+        let premises = processes.into_iter().map(|p| among(self, p)).collect::<Lowered<Vec<_>>>()?;
         let premise = self.terms().and(premises);
-        let depth = self.scope.len();
-        self.scope.extend(&variables);
-        let mark = self.assume(premise);
-        let holds = self.test(at, l, processes.into_iter().map(Value::Scalar).collect());
-        self.release(mark);
-        self.scope.truncate(depth);
-        let holds = holds?;
-        let terms = self.terms();
-        Ok(Some(match name {
-            "forall" | "forall_pairs" => {
-                let body = terms.implies(premise, holds);
-                Value::Scalar(terms.forall(&variables, body))
-            }
-            _ => {
-                let body = terms.and([premise, holds]);
-                if name == "exists" {
-                    return Ok(Some(Value::Scalar(terms.exists(&variables, body))));
-                }
-                let set = terms.comprehension(variables[0], body);
-                if name == "count" { Value::Scalar(terms.card(set)) } else { Value::Set(Some(set)) }
-            }
-        }))
+        self.quantify(at, quantifier, &variables, premise, test)
     }
 
-    pub(super) fn of_system(&mut self, at: Pos, name: &str, k: usize, arguments: &'a [Expr]) -> Lowered<Value> {
-        let place = self.place(at, k)?;
-        if let Some(value) = self.quantified(at, name, arguments, &mut |eval, p| Ok(eval.follows(p)))? {
-            return Ok(value);
-        }
-        Ok(match (name, arguments) {
-            ("n", []) => Value::Scalar(self.terms().n()),
-            ("round", []) => Value::Scalar(self.world.round(place)),
-            ("phase", []) => Value::Scalar(self.world.phase(place)),
-            ("parameters", []) => self.world.parameters.clone().at(&mut self.world.terms, &[]),
-            ("coordinator", []) => Value::Scalar(self.coordinator(place)?),
-            ("initially", [p]) => {
-                let p = self.scalar(p)?;
+    pub(super) fn of_system(&mut self, at: Pos, op: SystemOp, args: &'a [Expr]) -> Lowered<Value> {
+        let place = self.system(&args[0])?;
+        let over_processes = |eval: &mut Self, quantifier| eval.over_processes(at, quantifier, &args[1], |eval, p| Ok(eval.follows(p)));
+        Ok(match op {
+            SystemOp::N => Value::Scalar(self.terms().n()),
+            SystemOp::Round => Value::Scalar(self.world.round(place)),
+            SystemOp::Phase => Value::Scalar(self.world.phase(place)),
+            SystemOp::Parameters => self.world.parameter_values(),
+            SystemOp::Coordinator => Value::Scalar(self.coordinator(place)?),
+            SystemOp::Initially => {
+                let p = self.scalar(&args[1])?;
                 self.has_state(at, p)?;
                 self.first_state(p)?
             }
-            ("kernel", []) => Value::Set(Some(self.kernel_at(place)?)),
-            ("image", _) => self.image(at, lambda(at, arguments, 0)?)?,
-            ("join", _) => self.join(at, lambda(at, arguments, 0)?)?,
-            ("exists_phase" | "forall_phase", _) => {
-                let l = lambda(at, arguments, 0)?;
-                let variable = self.variables(l, Sort::Time)[0];
-                let t = self.terms().var(variable);
-                let (zero, phase) = (self.terms().int(0), self.world.phase(place));
-                let (least, most) = (self.terms().le(zero, t), self.terms().le(t, phase));
-                let among = self.terms().and([least, most]);
-                self.ranging(at, name == "exists_phase", variable, among, l)?
+            SystemOp::Kernel => Value::Set(Some(self.kernel_at(place)?)),
+            SystemOp::Forall | SystemOp::ForallPairs => over_processes(self, Quantifier::Forall)?,
+            SystemOp::Exists => over_processes(self, Quantifier::Exists)?,
+            SystemOp::Count => over_processes(self, Quantifier::Count)?,
+            SystemOp::Set => over_processes(self, Quantifier::Collect)?,
+            SystemOp::Image => self.image(at, closure(&args[1])?)?,
+            SystemOp::Join => self.join(at, closure(&args[1])?)?,
+            SystemOp::ExistsPhase => self.over_phases(at, Quantifier::Exists, place, closure(&args[1])?)?,
+            SystemOp::ForallPhase => self.over_phases(at, Quantifier::Forall, place, closure(&args[1])?)?,
+            SystemOp::ExistsValue | SystemOp::ForallValue => {
+                self.over_values(at, op == SystemOp::ExistsValue, place, closure(&args[1])?)?
             }
-            ("exists_value" | "forall_value", _) => self.over_values(at, name == "exists_value", place, lambda(at, arguments, 0)?)?,
-            _ => return trouble(at, format!("`{name}` of a system is unsupported")),
         })
     }
 
@@ -152,11 +122,8 @@ impl<'a> Eval<'_, 'a> {
         let Some((some, Some(Value::Scalar(t)))) = result?.parts(self.terms()) else {
             return trouble(at, "`image` of a closure that does not give an optional value or process");
         };
+        let sort = self.sort_as_element(at, t)?;
         let terms = self.terms();
-        let sort = terms.sort(t);
-        if sort.set().is_none() {
-            return trouble(at, format!("sets of {sort} are unsupported"));
-        }
         let element = terms.variable("v", sort);
         let v = terms.var(element);
         let same = terms.eq(t, v);
@@ -177,26 +144,22 @@ impl<'a> Eval<'_, 'a> {
         self.joined_over_processes(at, variable, follows, payload?)
     }
 
-    fn ranging(&mut self, at: Pos, exists: bool, variable: Var, among: Term, l: &'a Lambda) -> Lowered<Value> {
+    fn over_phases(&mut self, at: Pos, quantifier: Quantifier, place: Place, test: &'a Lambda) -> Lowered<Value> {
+        let variable = self.variables(test, Sort::Time)[0];
         let t = self.terms().var(variable);
-        self.scope.push(variable);
-        let mark = self.assume(among);
-        let holds = self.test(at, l, vec![Value::Scalar(t)]);
-        self.release(mark);
-        self.scope.pop();
-        let holds = holds?;
-        let terms = self.terms();
-        Ok(Value::Scalar(if exists {
-            let body = terms.and([among, holds]);
-            terms.exists(&[variable], body)
-        } else {
-            let body = terms.implies(among, holds);
-            terms.forall(&[variable], body)
-        }))
+        let (zero, phase) = (self.terms().int(0), self.world.phase(place));
+        let (least, most) = (self.terms().le(zero, t), self.terms().le(t, phase));
+        let among = self.terms().and([least, most]);
+        self.quantify(at, quantifier, &[variable], among, test)
     }
 
     fn over_values(&mut self, at: Pos, exists: bool, place: Place, l: &'a Lambda) -> Lowered<Value> {
-        let Some(wanted) = l.sorts.first() else { return trouble(at, "the sorts are not inferred") };
+        let ty = &l.params[0].1;
+        let Some(concrete) = self.world.algorithm.sort(ty) else { return trouble(at, format!("quantifiers over {ty} are unsupported")) };
+        if self.world.lattices_obscure(&concrete) {
+            return trouble(at, format!("quantifiers over {concrete} are unsupported in a state with a `JoinSemilattice` parameter"));
+        }
+        let wanted = &self.world.abstracted(&concrete);
         let Some(sort) = super::symbols::scalar(wanted) else {
             return trouble(at, format!("quantifiers over {wanted} are unsupported"));
         };
@@ -246,7 +209,7 @@ impl<'a> Eval<'_, 'a> {
         let h = self.terms().var(variable);
         let now = self.world.state_at(place.copy, h)?;
         let first = self.first_state(h)?;
-        let sort = self.world.algorithm.state.clone();
+        let sort = self.world.state_sort.clone();
         let always = self.follows(h);
         for state in [now, first] {
             let found = super::occurs::holders(&mut self.world.terms, &state, &sort, wanted, (variable, always), &mut holders);
@@ -255,37 +218,37 @@ impl<'a> Eval<'_, 'a> {
         Ok(holders)
     }
 
-    pub(super) fn of_heard(&mut self, at: Pos, name: &str, k: usize, arguments: &'a [Expr]) -> Lowered<Value> {
-        let Some(ho) = self.heard[k] else { return trouble(at, "no heard-of sets here") };
-        if name != "set"
-            && let Some(value) = self.quantified(at, name, arguments, &mut |eval, p| eval.counts(ho.place, p))?
-        {
-            return Ok(value);
-        }
-        Ok(match (name, arguments) {
-            ("n", []) => Value::Scalar(self.terms().n()),
-            ("round", []) => Value::Scalar(self.world.round(ho.place)),
-            ("phase", []) => Value::Scalar(self.world.phase(ho.place)),
-            ("parameters", []) => self.world.parameters.clone().at(&mut self.world.terms, &[]),
-            ("coordinator", []) => Value::Scalar(self.coordinator(ho.place)?),
-            ("of", [p]) => {
-                let p = self.scalar(p)?;
+    pub(super) fn of_heard(&mut self, at: Pos, op: HeardOfOp, args: &'a [Expr]) -> Lowered<Value> {
+        let ho = if let Value::Heard(k) = self.eval(&args[0])? { self.heard[k] } else { None };
+        let Some(ho) = ho else { return trouble(at, "no heard-of sets here") };
+        let over_processes =
+            |eval: &mut Self, quantifier| eval.over_processes(at, quantifier, &args[1], |eval, p| eval.counts(ho.place, p));
+        Ok(match op {
+            HeardOfOp::N => Value::Scalar(self.terms().n()),
+            HeardOfOp::Round => Value::Scalar(self.world.round(ho.place)),
+            HeardOfOp::Phase => Value::Scalar(self.world.phase(ho.place)),
+            HeardOfOp::Parameters => self.world.parameter_values(),
+            HeardOfOp::Coordinator => Value::Scalar(self.coordinator(ho.place)?),
+            HeardOfOp::Of => {
+                let p = self.scalar(&args[1])?;
                 Value::Set(Some(self.world.heard(ho.step, p)?))
             }
-            ("safe", [p]) => {
-                let p = self.scalar(p)?;
+            HeardOfOp::Safe => {
+                let p = self.scalar(&args[1])?;
                 Value::Set(Some(self.world.safe(ho.step, p)?))
             }
-            ("coin", [p]) => {
-                let (p, coin) = (self.scalar(p)?, self.world.chance(ho.step)?.coin);
+            HeardOfOp::Coin => {
+                let (p, coin) = (self.scalar(&args[1])?, self.world.chance(ho.step)?.coin);
                 Value::Scalar(self.terms().app(coin, &[p]))
             }
-            ("kernel", []) => Value::Set(Some(self.kernel(ho, false)?)),
-            ("secure_kernel", []) => Value::Set(Some(self.kernel(ho, true)?)),
-            ("kernel_before", []) => Value::Set(Some(self.kernel_at(ho.place)?)),
-            ("uniform", []) => Value::Scalar(self.uniform(ho)?),
-            ("min_len", []) => Value::Scalar(self.least(ho)?),
-            _ => return trouble(at, format!("`{name}` of heard-of sets is unsupported")),
+            HeardOfOp::Kernel => Value::Set(Some(self.kernel(ho, false)?)),
+            HeardOfOp::SecureKernel => Value::Set(Some(self.kernel(ho, true)?)),
+            HeardOfOp::KernelBefore => Value::Set(Some(self.kernel_at(ho.place)?)),
+            HeardOfOp::Uniform => Value::Scalar(self.uniform(ho)?),
+            HeardOfOp::MinLen => Value::Scalar(self.least(ho)?),
+            HeardOfOp::Forall | HeardOfOp::ForallPairs => over_processes(self, Quantifier::Forall)?,
+            HeardOfOp::Exists => over_processes(self, Quantifier::Exists)?,
+            HeardOfOp::Count => over_processes(self, Quantifier::Count)?,
         })
     }
 

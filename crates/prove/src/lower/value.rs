@@ -96,6 +96,24 @@ impl Value {
             _ => None,
         }
     }
+    /// A field of a struct or tuple, by its index in the declaration.
+    pub(super) fn field(&self, index: usize) -> Fit<&Value> {
+        let field = match self {
+            Value::Struct(_, fields) => fields.get(index).map(|(_, value)| value),
+            Value::Tuple(items) => items.get(index),
+            _ => None,
+        };
+        field.ok_or_else(|| format!("{self:?} has no field {index}"))
+    }
+    /// As [`Value::field`], for an assignment.
+    pub(super) fn field_mut(&mut self, index: usize) -> Fit<&mut Value> {
+        let field = match self {
+            Value::Struct(_, fields) => fields.get_mut(index).map(|(_, value)| value),
+            Value::Tuple(items) => items.get_mut(index),
+            _ => None,
+        };
+        field.ok_or_else(|| format!("the target of the assignment has no field {index}"))
+    }
     /// Adds the size of the value, written out, to `extent`.
     pub(super) fn measure(&self, terms: &Terms, extent: &mut ValueExtent) {
         crate::limit::step();
@@ -186,6 +204,9 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
             Value::Outbox { sent: either(terms, c, a, b), message }
         }
         (Value::Progress { blocks: a }, Value::Progress { blocks: b }) => Value::Progress { blocks: either(terms, c, a, b) },
+        (Value::System(_) | Value::Heard(_) | Value::Mailbox(_) | Value::Faults(_), _) => {
+            return Err("a choice between systems, mailboxes or fault models is unsupported".into());
+        }
         (a, b) => return Err(format!("the branches of a choice differ in shape: {a:?} and {b:?}")),
     })
 }

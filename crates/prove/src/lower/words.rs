@@ -1,8 +1,9 @@
-//! Numbers of a machine word: in which range they are, and calculations that may leave it.
+//! Integers: the range of their type, and arithmetic that may leave it.
 //!
-//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. The IR names the word of a calculation
-//! ([`heardof_core::ir::widths`]). Of `u64`, `i64` and `usize` only the bound at zero is known: that no number of 64 bits overflows is an
-//! assumption.
+//! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. Of `u64` and `usize` only the bound at zero is
+//! known, and of `i64` no bound: that no number of 64 bits overflows is an assumption.
+//!
+//! Arithmetic must be linear. `a / k` for a positive literal k is a new number `q` with `k·q ≤ a < k·(q + 1)`.
 //!
 //! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a counterexample
 //! can be shifted into the program's range ([`crate::finite::from_zero`]).
@@ -15,9 +16,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
-use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::widths::{calculated, word_of};
-use heardof_core::ir::{Algorithm, Expr, ExprNode, Op, Pos};
+use heardof_core::ir::{Op, Pos};
+use heardof_core::typed::{Expr, IntegerOp, Typed};
 use std::collections::BTreeMap;
 
 /// The largest number in formulas. Later passes add a few of these and must stay far below 2^63.
@@ -52,13 +52,13 @@ fn is_signed(word: &Data) -> bool {
 
 /// Whether numbers of words are more to the algorithm than values in an order: it writes some, calculates, or has words with other ends
 /// than `u64`.
-pub(super) fn matter(algorithm: &Algorithm) -> Result<bool, SortError> {
+pub(super) fn matter(typed: &Typed) -> bool {
+    let algorithm = &typed.source;
     let is_word = |sort: &Data| matches!(sort, Data::Word(_));
     let ends = |sort: &Data| is_word(sort) && sort.range().is_some_and(|range| Some(range) != Data::Nat.range());
     let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
     let mut sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message));
-    let calculated = calculated(algorithm)?;
-    Ok(calculated.iter().any(is_word) || sorts.any(|sort| sort.any(&ends)))
+    typed.numbers.iter().any(is_word) || sorts.any(|sort| sort.any(&ends))
 }
 
 /// A number of a word, the symbol that it comes from, and what holds where there is one.
@@ -154,105 +154,164 @@ impl World<'_> {
     }
 }
 
-/// The number that an expression writes.
-fn literal(e: &Expr) -> Option<i64> {
-    match &e.node {
-        ExprNode::Nat(k) => i64::try_from(*k).ok(),
-        ExprNode::Call(name, calculation) if word_of(name).is_some() => literal(calculation.first()?),
-        _ => None,
-    }
+/// The result of dividing by a literal.
+pub(super) struct Division {
+    pub(super) dividend: Term,
+    /// Rounded towards zero.
+    pub(super) quotient: Term,
+    /// The quotient times the divisor.
+    pub(super) multiple: Term,
 }
 
 impl<'a> Eval<'_, 'a> {
-    /// A literal, an operation or `saturating_sub` of a word.
-    pub(super) fn calculation(&mut self, at: Pos, word: &Data, e: &'a Expr) -> Lowered<Value> {
-        let signed = is_signed(word);
-        let result = match &e.node {
-            ExprNode::Nat(_) if signed => {
-                let (zero, k) = (self.world.zero(), self.scalar(e)?);
-                return Ok(Value::Scalar(self.terms().add([zero, k])));
+    pub(super) fn of_integer(&mut self, at: Pos, op: IntegerOp, args: &'a [Expr]) -> Lowered<Value> {
+        let word = self.word(&args[0])?;
+        let (a, b) = self.operands(at, Op::Sub, &args[0], &args[1])?;
+        Ok(Value::Scalar(match op {
+            IntegerOp::SaturatingSub if is_signed(&word) => self.saturated(at, &word, a, b)?,
+            IntegerOp::SaturatingSub | IntegerOp::AbsDiff => {
+                let terms = self.terms();
+                let (fits, down, up, zero) = (terms.le(b, a), terms.minus(a, b), terms.minus(b, a), terms.int(0));
+                terms.ite(fits, down, if op == IntegerOp::AbsDiff { up } else { zero })
             }
-            ExprNode::Op(op, a, b) if signed => {
-                let (x, y) = (self.scalar(a)?, self.scalar(b)?);
-                self.signed(at, *op, (x, literal(a)), (y, literal(b)))?
-            }
-            ExprNode::Method(name, a, arguments) if signed => {
-                let (a, [b]) = (self.eval(a)?, arguments.as_slice()) else { return trouble(at, format!("`{name}` takes one argument")) };
-                let (a, b) = (self.number(at, a)?, self.scalar(b)?);
-                return Ok(Value::Scalar(self.saturated(word, a, b)));
-            }
-            _ => {
-                let value = self.eval(e)?;
-                self.as_scalar(at, value)?
-            }
-        };
-        let what = match &e.node {
-            ExprNode::Op(Op::Add, ..) => "add",
-            ExprNode::Op(Op::Mul, ..) => "mul",
-            // Of unsigned numbers what is below zero is demanded where the difference is taken, and it is no larger than these.
-            ExprNode::Op(Op::Sub, ..) if signed => "sub",
-            // Divisors are positive.
-            _ => return Ok(Value::Scalar(result)),
-        };
-        let [least, most] = bounds(word);
-        let inside = within(self.terms(), result, [least.filter(|_| signed), most]);
-        self.demand(what, at, inside);
-        Ok(Value::Scalar(result))
+        }))
     }
 
-    /// A number that the text writes.
+    /// The integer type of an expression.
+    fn word(&self, e: &Expr) -> Lowered<Data> {
+        match self.world.algorithm.sort(&e.ty) {
+            Some(word @ (Data::Nat | Data::Word(_))) => Ok(word),
+            _ => trouble(e.at, format!("arithmetic on `{}` is unsupported", e.ty)),
+        }
+    }
+    /// The value of an expression that is an integer or a phase.
+    pub(super) fn number(&mut self, e: &'a Expr) -> Lowered<Term> {
+        match self.eval(e)? {
+            Value::Scalar(t) if self.world.terms.sort(t).is_number() => Ok(t),
+            other => trouble(e.at, format!("expected a number, found {other:?}")),
+        }
+    }
+
+    /// The value of `e`, which is the literal `k`.
+    pub(super) fn integer_literal(&mut self, e: &Expr, k: u64) -> Lowered<Term> {
+        if !is_signed(&self.word(e)?) {
+            return self.written(e.at, k);
+        }
+        let (zero, k) = (self.world.zero(), self.written(e.at, k)?);
+        Ok(self.terms().add([zero, k]))
+    }
+    /// A literal of the source, as a term.
     pub(super) fn written(&mut self, at: Pos, k: u64) -> Lowered<Term> {
         match i64::try_from(k) {
             Ok(number) if k <= LARGEST_NUMBER => Ok(self.terms().int(number)),
             _ => trouble(at, format!("{k} is too large a number")),
         }
     }
-    /// No number in the result of an operation is too large.
-    pub(super) fn stays_small(&self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<()> {
-        let [a, b] = [a, b].map(|t| largest(&self.world.terms, t, &mut BTreeMap::new()));
-        let result = if op == Op::Mul { a.saturating_mul(b) } else { a.saturating_add(b) };
-        if result <= LARGEST_NUMBER { Ok(()) } else { trouble(at, format!("`{}` makes too large a number", op.symbol())) }
+    /// The number that a term is, if it is a literal of an unsigned or a signed type.
+    fn constant(&self, t: Term) -> Option<i64> {
+        match self.world.terms.node(t) {
+            TermNode::Int(k) => Some(*k),
+            TermNode::App(fun, _) if self.world.rotations.get(&Helper::Zero) == Some(fun) => Some(0),
+            TermNode::Add(parts) => parts.iter().try_fold(0, |sum: i64, part| sum.checked_add(self.constant(*part)?)),
+            _ => None,
+        }
     }
 
-    /// An operation on signed numbers, each with what it is if that is written.
-    fn signed(&mut self, at: Pos, op: Op, (a, first): (Term, Option<i64>), (b, second): (Term, Option<i64>)) -> Lowered<Term> {
-        self.stays_small(at, op, a, b)?;
-        Ok(match (op, first, second) {
-            (Op::Add, ..) => self.terms().add([a, b]),
-            (Op::Sub, ..) => self.terms().minus(a, b),
-            (Op::Mul, Some(k), _) => self.terms().times(k, b),
-            (Op::Mul, _, Some(k)) => self.terms().times(k, a),
-            (Op::Mul, ..) => return trouble(at, "a product of two numbers that are not literals is not linear"),
-            (_, _, Some(k)) if k > 0 => {
-                // Towards zero: of a negative number that of its opposite.
-                let zero = self.terms().int(0);
-                let opposite = self.terms().minus(zero, a);
-                let (up, down) = (self.quotient(a, k), self.quotient(opposite, k));
-                let terms = self.terms();
-                let (natural, down) = (terms.le(zero, a), terms.minus(zero, down));
-                let quotient = terms.ite(natural, up, down);
-                let multiple = terms.times(k, quotient);
-                if op == Op::Div { quotient } else { terms.minus(a, multiple) }
-            }
-            _ => return trouble(at, "division by a number that is not a positive literal is not linear"),
-        })
+    /// The values of two operands, unless the result would contain too large a number.
+    fn operands(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<(Term, Term)> {
+        let (a, b) = (self.number(a)?, self.number(b)?);
+        let [x, y] = [a, b].map(|t| largest(&self.world.terms, t, &mut BTreeMap::new()));
+        let result = if op == Op::Mul { x.saturating_mul(y) } else { x.saturating_add(y) };
+        if result <= LARGEST_NUMBER { Ok((a, b)) } else { trouble(at, format!("`{}` makes too large a number", op.symbol())) }
+    }
+    /// Demands that a result does not overflow. That an unsigned result is not negative is a separate condition of subtraction.
+    fn demand_in_range(&mut self, what: &'static str, at: Pos, word: &Data, result: Term) {
+        let [least, most] = bounds(word);
+        if most.is_some() {
+            let inside = within(self.terms(), result, [least.filter(|_| is_signed(word)), most]);
+            self.demand(what, at, inside);
+        }
     }
 
-    /// `a - b`, or the end of the word that it is beyond.
-    fn saturated(&mut self, word: &Data, a: Term, b: Term) -> Term {
-        let ends = bounds(word);
+    pub(super) fn sum(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+        let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Add, a, b)?);
+        let sum = self.terms().add([a, b]);
+        self.demand_in_range("add", at, &word, sum);
+        Ok(sum)
+    }
+
+    pub(super) fn difference(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+        let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Sub, a, b)?);
+        if is_signed(&word) {
+            let difference = self.terms().minus(a, b);
+            self.demand_in_range("sub", at, &word, difference);
+            return Ok(difference);
+        }
+        let not_negative = self.terms().le(b, a);
+        self.demand("sub", at, not_negative);
+        Ok(self.terms().minus(a, b))
+    }
+
+    pub(super) fn product(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+        let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Mul, a, b)?);
+        let product = match (self.constant(a), self.constant(b)) {
+            (Some(k), _) => self.terms().times(k, b),
+            (_, Some(k)) => self.terms().times(k, a),
+            (None, None) => return trouble(at, "a product of two numbers that are not literals is not linear"),
+        };
+        self.demand_in_range("mul", at, &word, product);
+        Ok(product)
+    }
+
+    /// The parts of `a / b` and `a % b`. The divisor is a positive literal, so both are defined.
+    pub(super) fn division(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Division> {
+        let (word, (dividend, divisor)) = (self.word(a)?, self.operands(at, op, a, b)?);
+        let Some(k) = self.constant(divisor).filter(|k| *k > 0) else {
+            return trouble(at, "division by a number that is not a positive literal is not linear");
+        };
+        let mut quotient = self.floor_quotient(dividend, k);
+        if is_signed(&word) {
+            // Rust rounds towards zero: for a negative dividend, a / k is -(-a / k).
+            let zero = self.terms().int(0);
+            let opposite = self.terms().minus(zero, dividend);
+            let of_opposite = self.floor_quotient(opposite, k);
+            let terms = self.terms();
+            let (natural, negated) = (terms.le(zero, dividend), terms.minus(zero, of_opposite));
+            quotient = terms.ite(natural, quotient, negated);
+        }
+        Ok(Division { dividend, quotient, multiple: self.terms().times(k, quotient) })
+    }
+
+    /// ⌊a / k⌋ as a function of the variables in `a`.
+    fn floor_quotient(&mut self, a: Term, k: i64) -> Term {
         let terms = self.terms();
-        let mut result = terms.minus(a, b);
-        let [least, most] = ends.map(|end| end.map(|end| terms.int(end)));
-        if let Some(most) = most {
-            let beyond = terms.lt(most, result);
-            result = terms.ite(beyond, most, result);
+        if let TermNode::Int(a) = *terms.node(a) {
+            return terms.int(a.div_euclid(k));
         }
-        if let Some(least) = least {
-            let difference = terms.minus(a, b);
-            let beyond = terms.lt(difference, least);
-            result = terms.ite(beyond, least, result);
-        }
-        result
+        let variables = terms.free(a).to_vec();
+        let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
+        let sort = if terms.sort(a) == Sort::Value { Sort::Value } else { Sort::Int };
+        let about = terms.declare("quotient", &sorts, sort, Role::Aggregate);
+        let at: Vec<Term> = variables.iter().map(|v| terms.var(*v)).collect();
+        let quotient = terms.app(about, &at);
+        let (multiple, step) = (terms.times(k, quotient), terms.int(k));
+        let next = terms.add([multiple, step]);
+        let below = if injected(Bug::RemainderPositive) { terms.lt(multiple, a) } else { terms.le(multiple, a) };
+        let above = terms.lt(a, next);
+        let body = terms.and([below, above]);
+        let formula = terms.forall(&variables, body);
+        self.world.facts.push(Fact { about, label: Origin::Axiom("division").to_string(), formula });
+        quotient
+    }
+
+    /// `a - b` of a signed type, limited to the type's range.
+    fn saturated(&mut self, at: Pos, word: &Data, a: Term, b: Term) -> Lowered<Term> {
+        // Saturation is not an overflow, so the assumption that 64 bits suffice does not exclude it.
+        let [Some(least), Some(most)] = bounds(word) else { return trouble(at, format!("`saturating_sub` of `{word}` is unsupported")) };
+        let terms = self.terms();
+        let (difference, least, most) = (terms.minus(a, b), terms.int(least), terms.int(most));
+        let (too_large, too_small) = (terms.lt(most, difference), terms.lt(difference, least));
+        let at_most = terms.ite(too_large, most, difference);
+        Ok(terms.ite(too_small, least, at_most))
     }
 }

@@ -7,6 +7,7 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
+use super::lattice::{lattices, without};
 use super::record::Sources;
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Fit, Mailbox, Value};
@@ -14,7 +15,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
-use heardof_core::ir::{self, Algorithm, Expr, Pos};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Effects, Round, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why something has no formula, and where it stands.
@@ -80,17 +82,11 @@ pub(super) struct Chance {
     pub(super) request: Option<Symbols>,
 }
 
-/// How a struct or a variant of an enum is built: the variant's number and how many there are, and the names of the fields.
-#[derive(Clone, Debug)]
-pub(super) struct Shape {
-    pub(super) name: &'static str,
-    pub(super) variant: Option<(usize, usize)>,
-    pub(super) fields: Vec<&'static str>,
-}
-
 /// The symbols of lattices that formulas have used.
 #[derive(Default)]
 pub(super) struct LatticeSymbols {
+    /// The sorts that instantiate `JoinSemilattice` parameters.
+    pub(super) sorts: Vec<Data>,
     /// The order.
     pub(super) below: Option<Fun>,
     /// The joins over all processes, and the variable that they are over.
@@ -109,12 +105,13 @@ pub(super) enum Waiting {
 
 /// Everything that the formulas of an algorithm share.
 pub(super) struct World<'a> {
-    pub(super) algorithm: &'a Algorithm,
+    pub(super) algorithm: &'a Typed,
     pub(super) terms: Terms,
     pub(super) facts: Vec<Fact>,
     /// Symbols of which a fact says that they are never negative.
     pub(super) naturals: BTreeSet<Fun>,
-    pub(super) shapes: BTreeMap<String, Shape>,
+    /// The sort of the state, with its lattices abstracted.
+    pub(super) state_sort: Data,
     pub(super) parameters: Symbols,
     pub(super) input: Symbols,
     /// The text of `coordinator` has a logic: it does not rotate.
@@ -140,29 +137,36 @@ pub(super) struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(super) fn new(algorithm: &'a Algorithm, words_matter: bool) -> Fit<World<'a>> {
+    pub(super) fn new(algorithm: &'a Typed) -> Fit<World<'a>> {
+        let (source, lattices) = (&algorithm.source, lattices(&algorithm.source));
+        let [state_sort, parameters_sort, input_sort] =
+            [&source.state, &source.parameters, &source.input].map(|sort| without(sort, &lattices));
         let mut terms = Terms::new();
+        if !lattices.is_empty() {
+            // `symbols::LATTICE`
+            terms.declare_sort("element");
+        }
         let process = [Sort::Process];
         let of_state = Declared { arguments: &process, role: Role::State };
         let given = |arguments| Declared { arguments, role: Role::Given };
-        let state = Symbols::declare(&mut terms, ("", ""), &algorithm.state, of_state)?;
-        let stem = if matches!(algorithm.parameters, Data::Struct(..)) { "" } else { "parameters" };
-        let parameters = Symbols::declare(&mut terms, (stem, ""), &algorithm.parameters, given(&[]))?;
-        let stem = if matches!(algorithm.input, Data::Struct(..)) { "" } else { "input" };
-        let input = Symbols::declare(&mut terms, (stem, ""), &algorithm.input, given(&process))?;
+        let state = Symbols::declare(&mut terms, ("", ""), &state_sort, of_state)?;
+        let stem = if matches!(parameters_sort, Data::Struct(..)) { "" } else { "parameters" };
+        let parameters = Symbols::declare(&mut terms, (stem, ""), &parameters_sort, given(&[]))?;
+        let stem = if matches!(input_sort, Data::Struct(..)) { "" } else { "input" };
+        let input = Symbols::declare(&mut terms, (stem, ""), &input_sort, given(&process))?;
         let naturals = terms.find("n").into_iter().collect();
         let mut world = World {
             algorithm,
             terms,
             facts: vec![],
             naturals,
-            shapes: shapes(algorithm),
+            state_sort: state_sort.clone(),
             parameters,
             input,
             follows_coordinator: false,
             coordinator: None,
             rotations: BTreeMap::new(),
-            lattice: LatticeSymbols::default(),
+            lattice: LatticeSymbols { sorts: lattices, ..LatticeSymbols::default() },
             sources: Sources::default(),
             copies: vec![state],
             least: BTreeMap::new(),
@@ -171,13 +175,13 @@ impl<'a> World<'a> {
             chances: vec![],
             faults: Faults::Benign,
             corruption: Corruption::default(),
-            words_matter,
+            words_matter: super::words::matter(algorithm),
             waiting: Waiting::Block,
         };
         let (state, parameters, input) = (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
-        world.ranges(&state, &algorithm.state, &process);
-        world.ranges(&parameters, &algorithm.parameters, &[]);
-        world.ranges(&input, &algorithm.input, &process);
+        world.ranges(&state, &state_sort, &process);
+        world.ranges(&parameters, &parameters_sort, &[]);
+        world.ranges(&input, &input_sort, &process);
         Ok(world)
     }
 
@@ -225,14 +229,19 @@ impl<'a> World<'a> {
         self.terms.add([first, later])
     }
 
+    /// The parameters of the instance.
+    pub(super) fn parameter_values(&mut self) -> Value {
+        self.parameters.at(&mut self.terms, &[])
+    }
+
     /// The symbols of the state, copy by copy: `x`, `x'`, `x''`.
     pub(super) fn state(&mut self, copy: usize) -> Lowered<Symbols> {
         while self.copies.len() <= copy {
             let prime = "'".repeat(self.copies.len());
             let of = Declared { arguments: &[Sort::Process], role: Role::Primed };
-            let symbols = Symbols::declare(&mut self.terms, ("", &prime), &self.algorithm.state, of);
+            let symbols = Symbols::declare(&mut self.terms, ("", &prime), &self.state_sort, of);
             let symbols = symbols.map_err(|what| Trouble { at: Pos::default(), what })?;
-            self.ranges(&symbols, &self.algorithm.state, of.arguments);
+            self.ranges(&symbols, &self.state_sort.clone(), of.arguments);
             self.copies.push(symbols);
         }
         Ok(self.copies[copy].clone())
@@ -268,10 +277,10 @@ impl<'a> World<'a> {
         while self.chances.len() <= step {
             let prime = "'".repeat(self.chances.len());
             let of = Declared { arguments: &[Sort::Process], role: Role::Given };
-            let request = match &self.algorithm.request {
+            let request = match &self.algorithm.source.request {
                 _ if !requests(self.algorithm) => None,
                 sort => {
-                    let sort = Data::Option(Box::new(sort.clone()));
+                    let sort = Data::Option(Box::new(self.abstracted(sort)));
                     let symbols = Symbols::declare(&mut self.terms, ("request", &prime), &sort, of);
                     let symbols = symbols.map_err(|what| Trouble { at: Pos::default(), what })?;
                     self.ranges(&symbols, &sort, of.arguments);
@@ -285,7 +294,7 @@ impl<'a> World<'a> {
         Ok(self.chances[step].clone())
     }
     /// The position of a round in the phase.
-    pub(super) fn index_of(&self, round: &ir::Round) -> usize {
+    pub(super) fn index_of(&self, round: &Round) -> usize {
         self.algorithm.rounds.iter().position(|known| std::ptr::eq(known, round)).expect("a round of this algorithm")
     }
     /// Of how many rounds some formula spoke.
@@ -299,50 +308,17 @@ impl<'a> World<'a> {
     }
 }
 
-/// Whether there are requests. Their sort does not tell: `()` stands for none, and is what some ask for.
-pub(crate) fn requests(algorithm: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, ir::ExprNode::Method(name, _, arguments) if name == "request" && arguments.is_empty());
-    algorithm.request != Data::Unit
-        || !injected(Bug::RequestsForgotten) && algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks)))
+/// Whether there are requests. Their sort does not tell: `()` is the default, and also the sort of requests without content.
+pub(crate) fn requests(algorithm: &Typed) -> bool {
+    let of_rounds = algorithm.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
+    let effects: Effects = of_rounds.map(|function| function.effects()).collect();
+    algorithm.source.request != Data::Unit || effects.contains(Effects::REQUEST) && !injected(Bug::RequestsForgotten)
 }
 
 /// Whether a bound says that a symbol is not negative.
 fn is_natural(terms: &Terms, bound: Term, about: Fun) -> bool {
     let TermNode::Le(least, value) = terms.node(bound) else { return false };
     matches!(terms.node(*least), TermNode::Int(0..)) && matches!(terms.node(*value), TermNode::App(fun, _) if *fun == about)
-}
-
-fn shapes(algorithm: &Algorithm) -> BTreeMap<String, Shape> {
-    fn collect(sort: &Data, shapes: &mut BTreeMap<String, Shape>) {
-        let names = |fields: &[(&'static str, Data)]| fields.iter().map(|(name, _)| *name).collect();
-        match sort {
-            Data::Struct(name, fields) => {
-                shapes.insert(name.to_string(), Shape { name, variant: None, fields: names(fields) });
-                fields.iter().for_each(|(_, s)| collect(s, shapes));
-            }
-            Data::Enum(name, variants) => {
-                for (k, (variant, fields)) in variants.iter().enumerate() {
-                    let shape = Shape { name, variant: Some((k, variants.len())), fields: names(fields) };
-                    shapes.insert(format!("{name}::{variant}"), shape);
-                    fields.iter().for_each(|(_, s)| collect(s, shapes));
-                }
-            }
-            Data::Tuple(sorts) => sorts.iter().for_each(|s| collect(s, shapes)),
-            Data::Option(s) | Data::Set(s) => collect(s, shapes),
-            Data::Map(k, v) => {
-                collect(k, shapes);
-                collect(v, shapes);
-            }
-            _ => {}
-        }
-    }
-    let mut shapes = BTreeMap::new();
-    let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-    sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message)).for_each(|sort| collect(sort, &mut shapes));
-    if let Some(shape) = shapes.get(&algorithm.type_name).cloned() {
-        shapes.insert("Self".into(), shape);
-    }
-    shapes
 }
 
 /// The symbols of faults, declared when they are first spoken of.

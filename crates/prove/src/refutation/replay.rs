@@ -11,6 +11,7 @@ use crate::lower::requests;
 use crate::prove::limits;
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::typed::Typed;
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -44,8 +45,10 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
     };
     let algorithm = machine.algorithm();
     let Some(k) = algorithm.rounds.iter().position(|r| r.name == *round) else { return Replay::Not(format!("no round is called {round}")) };
-    if requests(algorithm) {
-        return Replay::Not("requests are not replayed".into());
+    match Typed::new(algorithm) {
+        Ok(typed) if requests(&typed) => return Replay::Not("requests are not replayed".into()),
+        Ok(_) => {}
+        Err(error) => return Replay::Not(error.to_string()),
     }
     let reader = Reader { terms: &problem.terms, model };
     let replayed = limit::within(limits(timeout, Duration::ZERO), || Step { reader, machine, k }.replay());

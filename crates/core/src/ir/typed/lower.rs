@@ -1,7 +1,7 @@
 //! Builds the typed tree from the IR and the result of inference.
 
 use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
-use super::{Function, Resolution, Round, Spec, Ty, Typed};
+use super::{Function, Owner, Resolution, Round, Spec, Ty, Typed};
 use crate::Sort;
 use crate::ir::sorts::resolution::{self, Binder};
 use crate::ir::sorts::{SortError, callable};
@@ -43,7 +43,9 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
             if let ExprNode::Set(place, _) = &e.node {
                 assigned.extend(resolution.uses.get(&std::ptr::from_ref(&**place)).copied());
             }
-            numbers.extend(resolution.ty(e).filter(|_| ir::sorts::calculates(resolution, e)).cloned());
+            let is_arithmetic =
+                ir::sorts::calculates(resolution, e) || resolution.builtin(e).is_some_and(|op| op.owner() == Owner::Integer);
+            numbers.extend(resolution.ty(e).filter(|_| is_arithmetic).cloned());
         });
     }
     let callable: Vec<_> = callable(source).collect();

@@ -1,0 +1,163 @@
+//! The formulas of built-in operations: the dispatch on [`Builtin`], and the groups that have no module of their own.
+//!
+//! Each group of the table has exactly one `match`, without a wildcard. A new row therefore needs one arm, and the compiler names it. An
+//! operation without formulas has an arm that calls [`unsupported`], which makes everything that uses it "not covered".
+//!
+//! Arguments fit the operation's row, with the receiver first. They are evaluated from left to right, as in Rust.
+
+use super::eval::{Eval, trouble};
+use super::value::{Value, at_most};
+use super::world::Lowered;
+use crate::injected_bug::{Bug, injected};
+use crate::term::Term;
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Builtin, ContextOp, Expr, FunctionOp, Lambda, MapOp, SetOp, ValueOp};
+
+/// The error for an operation that has no formula.
+pub(super) fn unsupported<T>(at: Pos, op: impl Into<Builtin>) -> Lowered<T> {
+    trouble(at, format!("`{}` is unsupported", op.into().name()))
+}
+
+/// An argument that is a closure according to the operation's row.
+pub(super) fn closure(argument: &Expr) -> Lowered<&Lambda> {
+    argument.closure().map_or_else(|| trouble(argument.at, "expected a closure"), Ok)
+}
+
+impl<'a> Eval<'_, 'a> {
+    pub(super) fn builtin(&mut self, at: Pos, op: Builtin, args: &'a [Expr]) -> Lowered<Value> {
+        match op {
+            Builtin::Function(op) => self.of_function(at, op, args),
+            Builtin::Context(op) => self.of_context(at, op, args),
+            Builtin::Mailbox(op) => self.of_mailbox(at, op, args),
+            Builtin::System(op) => self.of_system(at, op, args),
+            Builtin::HeardOf(op) => self.of_heard(at, op, args),
+            Builtin::Option(op) => self.of_option(at, op, args),
+            Builtin::Set(op) => self.of_set(at, op, args),
+            Builtin::Map(op) => of_map(at, op),
+            Builtin::Integer(op) => self.of_integer(at, op, args),
+            Builtin::Phase(op) => self.of_phase(at, op, args),
+            Builtin::Pid(op) => self.of_pid(at, op, args),
+            Builtin::Value(op) => self.of_value(at, op, args),
+        }
+    }
+
+    fn of_function(&mut self, at: Pos, op: FunctionOp, args: &'a [Expr]) -> Lowered<Value> {
+        let outbox = |sent, message: Option<Value>| Value::Outbox { sent, message: message.map(Box::new) };
+        Ok(match op {
+            FunctionOp::Broadcast => {
+                let message = self.eval(&args[0])?;
+                outbox(self.terms().bool(true), Some(message))
+            }
+            FunctionOp::Silent => outbox(self.terms().bool(false), None),
+            FunctionOp::To => {
+                let (to, message) = (self.scalar(&args[0])?, self.eval(&args[1])?);
+                let receiver = self.receiver(at)?;
+                outbox(self.terms().eq(receiver, to), Some(message))
+            }
+            FunctionOp::ToAll => {
+                let (set, message) = (self.set(&args[0])?, self.eval(&args[1])?);
+                let receiver = self.receiver(at)?;
+                outbox(self.contains(set, receiver), Some(message))
+            }
+            FunctionOp::Each => {
+                let (set, receiver) = (self.set(&args[0])?, self.receiver(at)?);
+                let inside = self.contains(set, receiver);
+                let message = self.apply_if(at, inside, &args[1], Value::Scalar(receiver))?;
+                let (some, message) = self.option_parts(at, &message)?;
+                outbox(self.terms().and([inside, some]), message)
+            }
+            FunctionOp::Implies => Value::Scalar(self.implication(&args[0], &args[1])?),
+            FunctionOp::SetNew => Value::Set(None),
+            FunctionOp::SetOf => self.set_of(at, args)?,
+            FunctionOp::PhaseNew => {
+                let number = self.number(&args[0])?;
+                Value::Scalar(self.phase_of(number))
+            }
+            FunctionOp::MapNew | FunctionOp::MapOn => return unsupported(at, op),
+        })
+    }
+
+    fn receiver(&self, at: Pos) -> Lowered<Term> {
+        self.me.and_then(|me| me.receiver).map_or_else(|| trouble(at, "a message outside of `send`"), Ok)
+    }
+
+    /// The value of the conclusion matters only where the premise holds, so its formula is simplified by the premise. But `implies` is a
+    /// function: Rust evaluates the conclusion in any case, and it must be defined without the premise.
+    fn implication(&mut self, premise: &'a Expr, conclusion: &'a Expr) -> Lowered<Term> {
+        let premise = self.formula(premise)?;
+        let formula = if injected(Bug::PremiseGuards) {
+            let mark = self.assume(premise);
+            let formula = self.formula(conclusion)?;
+            self.release(mark);
+            formula
+        } else {
+            self.formula_supposing(premise, conclusion)?
+        };
+        Ok(self.terms().implies(premise, formula))
+    }
+
+    fn of_context(&mut self, at: Pos, op: ContextOp, args: &'a [Expr]) -> Lowered<Value> {
+        // There is only one context, but the expression that computes it must be defined.
+        self.eval(&args[0])?;
+        let Some(me) = self.me else { return trouble(at, "no context here") };
+        let step = || me.step.map_or_else(|| trouble(at, format!("a {} in `init` is unsupported", Builtin::from(op).name())), Ok);
+        Ok(match op {
+            ContextOp::Id => Value::Scalar(me.id),
+            ContextOp::N => Value::Scalar(self.terms().n()),
+            ContextOp::Round => Value::Scalar(self.world.round(me.place)),
+            ContextOp::Phase => Value::Scalar(self.world.phase(me.place)),
+            ContextOp::Coordinator => Value::Scalar(self.coordinator(me.place)?),
+            ContextOp::IsCoordinator => {
+                let coordinator = self.coordinator(me.place)?;
+                let is = self.terms().eq(me.id, coordinator);
+                Value::Scalar(self.here(is))
+            }
+            ContextOp::Parameters => self.world.parameter_values(),
+            ContextOp::Coin => {
+                let coin = self.world.chance(step()?)?.coin;
+                Value::Scalar(self.terms().app(coin, &[me.id]))
+            }
+            ContextOp::Request => match self.world.chance(step()?)?.request {
+                Some(symbols) => symbols.at(self.terms(), &[me.id]),
+                None => Value::none(self.terms()),
+            },
+            ContextOp::Processes => Value::Set(Some(self.terms().universe())),
+        })
+    }
+
+    fn of_value(&mut self, at: Pos, op: ValueOp, args: &'a [Expr]) -> Lowered<Value> {
+        let receiver = self.eval(&args[0])?;
+        match op {
+            ValueOp::Min | ValueOp::Max => {
+                let other = self.eval(&args[1])?;
+                let below = at_most(&mut self.world.terms, &receiver, &other);
+                let below = self.fit(at, below)?;
+                let (first, second) = if op == ValueOp::Min { (receiver, other) } else { (other, receiver) };
+                self.merged(at, below, first, second)
+            }
+            // Sets are the only concrete lattices.
+            ValueOp::Join => match self.lattice_element(&receiver) {
+                Some(element) => self.lattice_join(element, &args[1]),
+                None => self.set_operation(at, SetOp::Union, receiver, args),
+            },
+            ValueOp::Leq => match self.lattice_element(&receiver) {
+                Some(element) => self.lattice_leq(element, &args[1]),
+                None => self.set_operation(at, SetOp::IsSubset, receiver, args),
+            },
+        }
+    }
+}
+
+fn of_map(at: Pos, op: MapOp) -> Lowered<Value> {
+    match op {
+        MapOp::Len
+        | MapOp::IsEmpty
+        | MapOp::Get
+        | MapOp::Insert
+        | MapOp::Remove
+        | MapOp::Keys
+        | MapOp::Values
+        | MapOp::Merge
+        | MapOp::MaxKey => unsupported(at, op),
+    }
+}

@@ -1,0 +1,107 @@
+//! Patterns: the condition under which one matches, and the values of its variables.
+
+use super::eval::{Eval, trouble};
+use super::value::{Value, is_true};
+use super::world::Lowered;
+use crate::term::Term;
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Constructor, Member, Pattern};
+
+impl Eval<'_, '_> {
+    /// Binds the pattern of a `let` or of a closure's parameter, which must match.
+    pub(super) fn bind_irrefutable(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<()> {
+        let matches = self.bind(at, pattern, value)?;
+        if !is_true(&self.world.terms, matches) {
+            self.demand("match", at, matches);
+        }
+        Ok(())
+    }
+
+    /// The condition under which a pattern matches. Its variables are bound in any case.
+    pub(super) fn bind(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<Term> {
+        Ok(match pattern {
+            Pattern::Wild => self.terms().bool(true),
+            Pattern::Bind(variable) => {
+                self.declare(variable, value);
+                self.terms().bool(true)
+            }
+            Pattern::At(variable, inner) => {
+                self.declare(variable, value.clone());
+                self.bind(at, inner, value)?
+            }
+            Pattern::Or(_) if !pattern.variables().is_empty() => {
+                return trouble(at, "variables in the alternatives of a pattern are unsupported");
+            }
+            Pattern::Or(alternatives) => {
+                let cases = alternatives.iter().map(|case| self.bind(at, case, value.clone())).collect::<Lowered<Vec<_>>>()?;
+                self.terms().or(cases)
+            }
+            Pattern::Nat(k) => {
+                let (number, literal) = (self.as_scalar(at, value)?, self.written(at, *k)?);
+                self.terms().eq(number, literal)
+            }
+            Pattern::Bool(expected) => {
+                let truth = self.as_scalar(at, value)?;
+                if *expected { truth } else { self.terms().not(truth) }
+            }
+            Pattern::Tuple(parts) => {
+                let mut conditions = vec![];
+                for (index, part) in parts.iter().enumerate() {
+                    conditions.push(self.bind_field(at, part, &value, index)?);
+                }
+                self.terms().and(conditions)
+            }
+            Pattern::Construct(constructor, fields) => self.bind_constructor(at, *constructor, fields, &value)?,
+        })
+    }
+
+    fn bind_field(&mut self, at: Pos, pattern: &Pattern, of: &Value, index: usize) -> Lowered<Term> {
+        let field = self.fit(at, of.field(index))?;
+        self.bind(at, pattern, field.clone())
+    }
+
+    fn bind_constructor(&mut self, at: Pos, constructor: Constructor, fields: &[(Member, Pattern)], value: &Value) -> Lowered<Term> {
+        let mut conditions = vec![];
+        match constructor {
+            Constructor::None => {
+                let (some, _) = self.option_parts(at, value)?;
+                conditions.push(self.terms().not(some));
+            }
+            Constructor::Some => {
+                let (some, content) = self.option_parts(at, value)?;
+                conditions.push(some);
+                for (_, pattern) in fields {
+                    match &content {
+                        Some(content) => conditions.push(self.bind(at, pattern, content.clone())?),
+                        // The literal `None` has no content. The pattern does not match, so its variables need no values.
+                        None => pattern.variables().into_iter().for_each(|variable| self.declare(variable, Value::Unit)),
+                    }
+                }
+            }
+            Constructor::Struct(_) => {
+                for (member, pattern) in fields {
+                    conditions.push(self.bind_field(at, pattern, value, member.index)?);
+                }
+            }
+            Constructor::Variant { of, index, name } => {
+                let Value::Enum(_, tag, variants) = value else { return trouble(at, format!("expected `{of}`, found {value:?}")) };
+                let number = self.terms().int(index as i64);
+                conditions.push(self.terms().eq(*tag, number));
+                for (member, pattern) in fields {
+                    let Some(field) = variants[index].as_ref().and_then(|known| known.get(member.index)) else {
+                        return trouble(at, format!("the field `{}` of `{of}::{name}` is not known here", member.name));
+                    };
+                    conditions.push(self.bind(at, pattern, field.clone())?);
+                }
+            }
+            Constructor::GoAhead
+            | Constructor::Deadline
+            | Constructor::Block
+            | Constructor::Sync
+            | Constructor::Benign
+            | Constructor::ValueFaults
+            | Constructor::Byzantine => return trouble(at, "patterns of `Progress` and `Faults` are unsupported"),
+        }
+        Ok(self.terms().and(conditions))
+    }
+}

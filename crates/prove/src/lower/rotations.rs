@@ -1,0 +1,155 @@
+//! The operations of `Phase` and `Pid`, and the coordinator.
+//!
+//! Processes have no numbers in the formulas. A rotation is an arbitrary function of its arguments, and a coordinator that depends on the
+//! numbering is an arbitrary function of the phase.
+
+use super::builtins::unsupported;
+use super::eval::{Eval, Obligation, trouble};
+use super::record::Source;
+use super::value::Value;
+use super::world::{Fact, Helper, Lowered, Place, Rotation};
+use crate::injected_bug::{Bug, injected};
+use crate::origin::Origin;
+use crate::term::{Fun, Role, Sort, Term, TermNode};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Builtin, Effects, Expr, Function, PhaseOp, PidOp};
+
+impl<'a> Eval<'_, 'a> {
+    pub(super) fn of_phase(&mut self, at: Pos, op: PhaseOp, args: &'a [Expr]) -> Lowered<Value> {
+        let phase = self.number(&args[0])?;
+        Ok(Value::Scalar(match op {
+            PhaseOp::Number => phase,
+            PhaseOp::IsFirst => {
+                let zero = self.terms().int(0);
+                let first = self.terms().eq(phase, zero);
+                self.here(first)
+            }
+            // A choice between literal phases has the sort of a count, hence `phase_of`.
+            PhaseOp::Rotate => {
+                let from = vec![(self.phase_of(phase), Sort::Time)];
+                self.rotated(at, op.into(), Rotation::Rotate, from, &args[1])?
+            }
+            PhaseOp::RotateFrom => {
+                let from = vec![(self.phase_of(phase), Sort::Time), (self.scalar(&args[1])?, Sort::Process)];
+                self.rotated(at, op.into(), Rotation::RotateFrom, from, &args[2])?
+            }
+        }))
+    }
+
+    pub(super) fn of_pid(&mut self, at: Pos, op: PidOp, args: &'a [Expr]) -> Lowered<Value> {
+        let process = self.scalar(&args[0])?;
+        Ok(Value::Scalar(match op {
+            PidOp::Successor => self.rotated(at, op.into(), Rotation::Successor, vec![(process, Sort::Process)], &args[1])?,
+            PidOp::Index => return unsupported(at, op),
+        }))
+    }
+
+    /// The phase with a number: the same number, of another sort.
+    pub(super) fn phase_of(&mut self, number: Term) -> Term {
+        if matches!(self.world.terms.node(number), TermNode::Int(_)) || self.world.terms.sort(number) == Sort::Time {
+            return number;
+        }
+        let about = match self.world.rotations.get(&Helper::PhaseOf) {
+            Some(fun) => *fun,
+            None => {
+                let terms = self.terms();
+                let about = terms.declare("phase_of", &[Sort::Int], Sort::Time, Role::Given);
+                let variable = terms.variable("k", Sort::Int);
+                let k = terms.var(variable);
+                let phase = terms.app(about, &[k]);
+                let same = terms.eq(phase, k);
+                let formula = terms.forall(&[variable], same);
+                self.world.facts.push(Fact { about, label: Origin::Axiom("phase_of").to_string(), formula });
+                self.world.rotations.insert(Helper::PhaseOf, about);
+                about
+            }
+        };
+        self.terms().app(about, &[number])
+    }
+
+    /// An arbitrary function of `from`, and of the size of the ring unless that is n. The size must be between 1 and n.
+    fn rotated(&mut self, at: Pos, op: Builtin, rotation: Rotation, from: Vec<(Term, Sort)>, ring: &'a Expr) -> Lowered<Term> {
+        let name = op.name();
+        let (mut from, mut sorts): (Vec<Term>, Vec<Sort>) = from.into_iter().unzip();
+        let (ring, n) = (self.scalar(ring)?, self.terms().n());
+        let has_ring = ring != n;
+        if has_ring {
+            if !self.world.terms.fits(ring, Sort::Int) {
+                return trouble(at, format!("`{name}` on a ring whose size is a phase number is unsupported"));
+            }
+            let terms = self.terms();
+            let one = terms.int(1);
+            let (some, not_more) = (terms.le(one, ring), terms.le(ring, n));
+            let inside = terms.and([some, not_more]);
+            self.demand("ring", at, inside);
+            sorts.push(Sort::Int);
+            from.push(ring);
+        } else if rotation == Rotation::Rotate && self.world.algorithm.coordinator.is_none() {
+            return Ok(self.rotation(from[0]));
+        }
+        let helper = Helper::Rotation { rotation, has_ring };
+        let fun = match self.world.rotations.get(&helper) {
+            Some(fun) => *fun,
+            None => {
+                let name = if has_ring { format!("{name}_within") } else { name.to_string() };
+                let fun = self.terms().declare(&name, &sorts, Sort::Process, Role::Given);
+                self.world.rotations.insert(helper, fun);
+                if injected(Bug::SuccessorDiffers) && sorts == [Sort::Process] {
+                    self.assume_no_fixed_point(fun);
+                }
+                fun
+            }
+        };
+        Ok(self.terms().app(fun, &from))
+    }
+    /// The wrong axiom of [`Bug::SuccessorDiffers`].
+    fn assume_no_fixed_point(&mut self, about: Fun) {
+        let terms = self.terms();
+        let variable = terms.variable("p", Sort::Process);
+        let p = terms.var(variable);
+        let next = terms.app(about, &[p]);
+        let same = terms.eq(next, p);
+        let differs = terms.not(same);
+        let formula = terms.forall(&[variable], differs);
+        self.world.facts.push(Fact { about, label: Origin::Axiom("successor").to_string(), formula });
+    }
+    /// The unknown function that the coordinator is.
+    fn rotation(&mut self, phase: Term) -> Term {
+        let coordinator = match self.world.coordinator {
+            Some(coordinator) => coordinator,
+            None => self.terms().declare("coord", &[Sort::Time], Sort::Process, Role::Given),
+        };
+        self.world.coordinator = Some(coordinator);
+        self.terms().app(coordinator, &[phase])
+    }
+
+    /// The coordinator of the phase at a place: the result of `coordinator` if that has a formula, else some function of the phase.
+    pub(super) fn coordinator(&mut self, place: Place) -> Lowered<Term> {
+        let phase = self.world.phase(place);
+        if self.world.follows_coordinator {
+            return self.coordinator_text(phase);
+        }
+        Ok(self.rotation(phase))
+    }
+    /// The result of the algorithm's `coordinator` for a phase.
+    pub(super) fn coordinator_text(&mut self, phase: Term) -> Lowered<Term> {
+        let algorithm = self.world.algorithm;
+        let Some(function) = &algorithm.coordinator else { return trouble(Pos::default(), "rotation is not modelled") };
+        if function.effects().contains(Effects::NUMBERING) {
+            return trouble(Pos::default(), "the prover does not model rotations");
+        }
+        self.coordinator_by(function, phase)
+    }
+    fn coordinator_by(&mut self, function: &'a Function, phase: Term) -> Lowered<Term> {
+        let n = self.terms().n();
+        let parameters = self.world.parameter_values();
+        let result = self.call(function, vec![Value::Scalar(phase), Value::Scalar(n), parameters])?;
+        self.as_scalar(Pos::default(), result)
+    }
+    /// What must hold for `coordinator` to be defined in a phase.
+    pub(super) fn coordinator_obligations(mut self, function: &'a Function, phase: Term) -> Lowered<Vec<Obligation>> {
+        self.coordinator_by(function, phase)?;
+        self.world.sources.note(Source::Coordinator, &[], &self.obligations);
+        Ok(self.obligations)
+    }
+}

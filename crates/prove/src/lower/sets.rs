@@ -1,0 +1,139 @@
+//! The operations of `Set`.
+//!
+//! A set is a term, or `None` for the literal ∅, whose elements have no sort yet.
+
+use super::builtins::{closure, unsupported};
+use super::eval::{Eval, Quantifier, trouble};
+use super::value::{Value, is_empty};
+use super::world::Lowered;
+use crate::term::{Sort, Term, Terms};
+use heardof_core::ir::Pos;
+use heardof_core::typed::{Expr, SetOp};
+
+impl<'a> Eval<'_, 'a> {
+    pub(super) fn of_set(&mut self, at: Pos, op: SetOp, args: &'a [Expr]) -> Lowered<Value> {
+        let receiver = self.eval(&args[0])?;
+        self.set_operation(at, op, receiver, args)
+    }
+
+    /// `receiver` is the value of `args[0]`.
+    pub(super) fn set_operation(&mut self, at: Pos, op: SetOp, receiver: Value, args: &'a [Expr]) -> Lowered<Value> {
+        let set = self.as_set(at, receiver)?;
+        Ok(match op {
+            SetOp::Len => Value::Scalar(match set {
+                Some(set) => self.terms().card(set),
+                None => self.terms().int(0),
+            }),
+            SetOp::IsEmpty => {
+                let Some(set) = set else { return Ok(Value::Scalar(self.terms().bool(true))) };
+                let empty = is_empty(self.terms(), set);
+                Value::Scalar(self.here(empty))
+            }
+            SetOp::Contains => {
+                let element = self.scalar(&args[1])?;
+                Value::Scalar(self.contains(set, element))
+            }
+            SetOp::Insert => self.change(at, args, |terms, set, one| Some(set.map_or(one, |set| terms.union(set, one))))?,
+            SetOp::Remove => self.change(at, args, |terms, set, one| set.map(|set| terms.difference(set, one)))?,
+            SetOp::Union => {
+                let other = self.set(&args[1])?;
+                Value::Set(self.combined(set, other, Terms::union).or(other))
+            }
+            SetOp::Intersection => {
+                let other = self.set(&args[1])?;
+                Value::Set(self.combined(set, other, Terms::intersection))
+            }
+            SetOp::Difference => {
+                let other = self.set(&args[1])?;
+                Value::Set(self.combined(set, other, Terms::difference))
+            }
+            SetOp::IsSubset => {
+                let other = self.set(&args[1])?;
+                Value::Scalar(self.combined(set, other, Terms::subset).unwrap_or_else(|| self.terms().bool(true)))
+            }
+            SetOp::Filter => self.over_elements(at, Quantifier::Collect, set, &args[1])?,
+            SetOp::Any => self.over_elements(at, Quantifier::Exists, set, &args[1])?,
+            SetOp::All => self.over_elements(at, Quantifier::Forall, set, &args[1])?,
+            SetOp::Count => self.over_elements(at, Quantifier::Count, set, &args[1])?,
+            SetOp::First | SetOp::Map => return unsupported(at, op),
+        })
+    }
+
+    /// The value of an expression that is a set.
+    pub(super) fn set(&mut self, e: &'a Expr) -> Lowered<Option<Term>> {
+        let value = self.eval(e)?;
+        self.as_set(e.at, value)
+    }
+    fn as_set(&self, at: Pos, value: Value) -> Lowered<Option<Term>> {
+        match value {
+            Value::Set(set) => Ok(set),
+            _ if self.lattice_element(&value).is_some() => {
+                trouble(at, "set operations are unsupported on the type that instantiates a `JoinSemilattice` parameter")
+            }
+            other => trouble(at, format!("expected a set, found {other:?}")),
+        }
+    }
+
+    pub(super) fn contains(&mut self, set: Option<Term>, element: Term) -> Term {
+        let Some(set) = set else { return self.terms().bool(false) };
+        let inside = self.terms().member(element, set);
+        self.here(inside)
+    }
+
+    /// `Set::of([a, b, ..])`
+    pub(super) fn set_of(&mut self, at: Pos, elements: &'a [Expr]) -> Lowered<Value> {
+        let elements = elements.iter().map(|e| self.scalar(e)).collect::<Lowered<Vec<_>>>()?;
+        let Some(first) = elements.first() else { return Ok(Value::Set(None)) };
+        let sort = self.sort_as_element(at, *first)?;
+        let terms = self.terms();
+        let variable = terms.variable("e", sort);
+        let e = terms.var(variable);
+        let cases: Vec<Term> = elements.into_iter().map(|x| terms.eq(e, x)).collect();
+        let body = terms.or(cases);
+        Ok(Value::Set(Some(terms.comprehension(variable, body))))
+    }
+
+    /// The sort of a term, if the logic has sets of it.
+    pub(super) fn sort_as_element(&self, at: Pos, element: Term) -> Lowered<Sort> {
+        let sort = self.world.terms.sort(element);
+        if sort.set().is_some() { Ok(sort) } else { trouble(at, format!("sets of {sort} are unsupported")) }
+    }
+
+    /// Replaces the set at the place `args[0]`. `changed` gets the old set and the singleton of `args[1]`.
+    fn change(&mut self, at: Pos, args: &'a [Expr], changed: fn(&mut Terms, Option<Term>, Term) -> Option<Term>) -> Lowered<Value> {
+        // The place is read after the argument, which may assign to it.
+        let (element, set) = (self.scalar(&args[1])?, self.set(&args[0])?);
+        let sort = self.sort_as_element(at, element)?;
+        let one = self.terms().singleton(element, sort);
+        let set = changed(self.terms(), set, one);
+        self.assign(&args[0], Value::Set(set))?;
+        Ok(Value::Unit)
+    }
+
+    /// An operation on two sets; `None` if the first is the literal ∅.
+    fn combined(&mut self, a: Option<Term>, b: Option<Term>, combine: fn(&mut Terms, Term, Term) -> Term) -> Option<Term> {
+        let (a, terms) = (a?, self.terms());
+        let b = b.unwrap_or_else(|| terms.empty_set(element_sort(terms, a)));
+        Some(combine(terms, a, b))
+    }
+
+    fn over_elements(&mut self, at: Pos, quantifier: Quantifier, set: Option<Term>, test: &'a Expr) -> Lowered<Value> {
+        let terms = self.terms();
+        let Some(set) = set else {
+            return Ok(match quantifier {
+                Quantifier::Forall => Value::Scalar(terms.bool(true)),
+                Quantifier::Exists => Value::Scalar(terms.bool(false)),
+                Quantifier::Count => Value::Scalar(terms.int(0)),
+                Quantifier::Collect => Value::Set(None),
+            });
+        };
+        let variable = terms.variable("e", element_sort(terms, set));
+        let e = terms.var(variable);
+        let inside = terms.member(e, set);
+        self.quantify(at, quantifier, &[variable], inside, closure(test)?)
+    }
+}
+
+fn element_sort(terms: &Terms, set: Term) -> Sort {
+    terms.sort(set).element().expect("the term of a set has a set sort")
+}
