@@ -280,6 +280,8 @@ impl Liveness {
         for k in 0..rows.len() {
             match stepper.waiting(rows.row(k), &explored.firsts, rule) {
                 Ok(None) => {}
+                // The waiting process gets the decision from one that has halted.
+                Ok(Some(_)) if halted::passed_on(stepper, rows.row(k))? => {}
                 Ok(Some(_)) => {
                     for spec in terminations {
                         if !all_hold(stepper, judge, &[*spec], rows.row(k), &explored.firsts)? {

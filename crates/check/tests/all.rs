@@ -2,9 +2,12 @@
 
 mod brute_force;
 mod corrupted;
+mod limits;
 mod mutants;
 mod native;
 mod refused;
+mod requirements;
+mod sketch;
 mod soundness;
 mod threads;
 mod twin;

@@ -103,7 +103,7 @@ pub(super) fn search(
     }
     judge.begin(facts, &firsts, task.fault.byzantine);
     let leader = if facts.uses_coordinator { Some(stepper.coordinator(round).map_err(stuck("coordinator"))?.index()) } else { None };
-    let apart = stepper.placed(round).map_err(stuck("coordinator"))?;
+    let apart = stepper.placed(round).map_err(stuck("coordinator"))? | starting_differently(&mut stepper, task)?;
     let mut order: Vec<usize> = (0..task.n).collect();
     order.sort_by_key(|p| (Some(*p) != leader, apart >> p & 1 == 0, *p));
     let mut search = Search {
@@ -136,6 +136,25 @@ pub(super) fn search(
     let of_steps = search.steps.iter().chain(&search.next).filter(|_| search.figures.successors > 0);
     let examined = of_states.chain(of_steps).copied().collect();
     Ok(Searched { figures: search.figures, violations: search.violations, examined })
+}
+
+/// The coordinator of phase 0 as a mask, if its initial states are enumerated with it and differ from those of the other processes. It
+/// cannot be renamed then, even after its phase.
+fn starting_differently(stepper: &mut Stepper<'_>, task: &Task) -> Result<u64, CheckError> {
+    if stepper.set.facts.split || !stepper.set.facts.uses_coordinator {
+        return Ok(0);
+    }
+    let first = stepper.coordinator(0).map_err(stuck("coordinator"))?;
+    let bounds = Bounds { n: task.n, values: task.values, phases: task.phases, nat: task.n };
+    for input in values_of("inputs", &stepper.set.machine.algorithm().input, &bounds)? {
+        let own = stepper.init(first, &input).map_err(stuck("init"))?;
+        for p in Pid::all(task.n) {
+            if stepper.init(p, &input).map_err(stuck("init"))? != own {
+                return Ok(1 << first.index());
+            }
+        }
+    }
+    Ok(0)
 }
 
 impl Search<'_, '_> {

@@ -178,11 +178,12 @@ impl Stepper<'_> {
     /// The next local states of `p` under any heard-of set.
     fn unrestricted(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Rc<Vec<u32>>, Stuck> {
         let apart = self.told_apart(s.round)?;
-        // Silent senders count, too, if messages may be made up.
-        let silent = if self.set.fault.is_benign() { 0 } else { s.incoming[p.index()].iter().filter(|m| **m == 0).count() as u32 };
+        // A message may be made up in the name of a silent process, but not of a halted one.
+        let is_silent = |q: &usize| !self.set.fault.is_benign() && self.speaking(s) >> q & 1 == 1 && s.incoming[p.index()][*q] == 0;
+        let silent = (0..self.set.n).filter(is_silent).fold(0u64, |mask, q| mask | 1 << q);
         let sent: Vec<Heard> = s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
         let mut key = self.mailbox_key(p, s, local, &sent, None, apart);
-        key.push(silent);
+        key.extend([silent.count_ones(), (silent & apart) as u32]);
         if let Some(found) = self.by_messages.get(&key) {
             return Ok(found.clone());
         }
