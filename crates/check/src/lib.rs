@@ -45,5 +45,7 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
-pub use run::{Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until, least_room};
-pub use sift::{Sifted, sift};
+pub use run::{
+    Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until, least_room, least_room_monitored,
+};
+pub use sift::{Sifted, sift, sift_monitored};

@@ -232,7 +232,7 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
         violations.extend(found);
         format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size")
     });
-    let (mut report, mut coverage) = assemble(a, &facts, &rows, violations, forged, options);
+    let (mut report, mut coverage) = assemble(batch, &rows, violations, forged);
     report.notes.extend(glanced);
     report.notes.extend(left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)));
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
@@ -251,9 +251,14 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of the text leave least room; and that size.
 pub fn least_room(machine: &dyn Machine, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
+    least_room_monitored(machine, looked_at, Monitor::default())
+}
+
+/// As [`least_room`]. An interrupt of `monitor` ends the search without a result.
+pub fn least_room_monitored(machine: &dyn Machine, looked_at: usize, monitor: Monitor<'_>) -> Option<(usize, Vec<Violation>)> {
     let (a, options) = (machine.algorithm(), &Options::default());
     let (facts, text) = (&facts(a, options), &Interpreted::new(a.clone()));
-    glance(Batch { machine, text, facts, options, budget: None, signals: Signals::default(), depth: None, unfoldable: false }, looked_at)
+    glance(Batch { machine, text, facts, options, budget: None, signals: monitor.signals, depth: None, unfoldable: false }, looked_at)
 }
 
 /// The results of the sizes so far, from the smallest upwards.

@@ -3,11 +3,11 @@
 //! Worked example: invariant inference asks of hundreds of candidates at once which ones two values and three processes already refute.
 //! A counterexample for each would cost more than the exploration, and inference does not use them.
 
-use crate::explore::{Broken, Reach, explore};
+use crate::explore::{Broken, Halt, Reach, explore};
 use crate::judge::Judge;
 use crate::options::{CheckError, Options};
 use crate::run::cases::{Case, Size, admissible, cases};
-use crate::run::{facts, rules, too_large};
+use crate::run::{Monitor, facts, rules, too_large};
 use crate::step::{Setting, Stepper};
 use heardof_core::machine::{Interpreted, Machine};
 use std::collections::BTreeSet;
@@ -26,6 +26,14 @@ pub struct Sifted {
 /// # Errors
 /// Where the algorithm is outside of what the checker covers, or too large for the limits of `options`.
 pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckError> {
+    sift_monitored(machine, options, Monitor::default())
+}
+
+/// As [`sift`], until the interrupt of `monitor` is raised.
+///
+/// # Errors
+/// Those of [`sift`]. An interrupt is reported as [`CheckError::TooLarge`].
+pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Sifted, CheckError> {
     options.validate()?;
     let a = machine.algorithm();
     let facts = facts(a, options);
@@ -45,6 +53,7 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
         let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, requests: &requests };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(&text);
+        stepper.signals = monitor.signals;
         let reach = Reach {
             rounds: phases * a.rounds.len(),
             depth: None,
@@ -54,7 +63,8 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
             budget: None,
         };
         for inputs in inputs.iter() {
-            let explored = explore(&mut stepper, &mut judge, &rules, &inputs, reach).map_err(|halt| too_large(a, n, halt))?;
+            let explored = explore(&mut stepper, &mut judge, &rules, &inputs, reach);
+            let explored = Halt::poll(&stepper).and(explored).map_err(|halt| too_large(a, n, halt))?;
             let Some(explored) = explored else { continue };
             sifted.states += explored.states.len() as u64;
             sifted.violated.extend(explored.found.iter().filter_map(|f| if let Broken::Spec(k) = f.what { Some(k) } else { None }));

@@ -171,9 +171,8 @@ pub struct Check {
     heardof prove one_third_rule --infer\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
     A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. \
     The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
-    With --infer, liveness is skipped.\n\n\
-    Exit codes: 0 all proved; 1 a condition is refuted (the counterexample is explained) or vacuous, or a safety property is not proved \
-    from the inferred invariants; 2 usage or environment; 3 a condition is unknown or not covered"
+    Exit codes: 0 every requirement is proved; 1 a condition is refuted (the counterexample is explained) or vacuous; \
+    2 usage or environment; 3 a requirement is unknown or not covered, or there is nothing to prove"
 )]
 pub struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of several in a file, or `-` for standard input
@@ -191,7 +190,7 @@ pub struct Prove {
     /// Shows the hypotheses and the goal of each condition without proving it
     #[arg(long)]
     pub show: bool,
-    /// Ignores the written invariants, infers new ones, proves the safety properties from them, and prints them as Rust
+    /// Infers invariants, prints them as Rust, and proves the specification with them. Written invariants remain goals
     #[arg(long, conflicts_with_all = ["only", "list", "show", "certificates", "explain", "html"])]
     pub infer: bool,
     /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with contradictory hypotheses is VACUOUS even
@@ -201,8 +200,8 @@ pub struct Prove {
     /// Which solver: `z3`, `cvc5`, or `both`: z3 searches, and cvc5 confirms every proof
     #[arg(long, value_enum, default_value = "z3", value_name = "z3|cvc5|both", hide_possible_values = true)]
     pub solver: SolverChoice,
-    /// Work limit for one condition, as time on an idle machine; a busy machine may take three times as long. With --infer, the limit is a
-    /// few seconds at most
+    /// Work limit for one condition, as time on an idle machine; a busy machine may take three times as long. It also limits the
+    /// translation to formulas, the explanation of a counterexample, and the search of --infer
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     pub timeout: Duration,
     /// The seed of the solver's choices
@@ -263,7 +262,7 @@ pub struct Solve {
     nothing with the prover, and a solver confirms it.\n\n\
     Exit codes: 0 all accepted; 1 a certificate is rejected, and the reason is shown; 2 usage or environment; 3 see --complete")]
 pub struct Certify {
-    /// Exits with 3 unless every condition has a certificate
+    /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is vacuous
     #[arg(long)]
     pub complete: bool,
     /// The folder with the certificates that `prove --certificates` wrote

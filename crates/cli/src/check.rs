@@ -1,7 +1,7 @@
 //! `check`: figures as a table, violations as runs that a person can follow.
 
 mod requirements;
-mod watchdog;
+pub(crate) mod watchdog;
 
 use crate::args;
 use crate::page::story::Story;

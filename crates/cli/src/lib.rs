@@ -29,6 +29,7 @@ mod source;
 pub mod text;
 pub mod typed;
 mod usage;
+mod warnings;
 mod watch;
 mod ways;
 
@@ -141,6 +142,7 @@ fn is_users(file: &str) -> bool {
 }
 
 fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Failure> {
+    warnings::print(registry, &command);
     match command {
         args::Command::List(a) => list::list(registry, &a),
         args::Command::Explain(a) => list::explain(registry, &a),

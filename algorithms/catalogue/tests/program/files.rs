@@ -9,7 +9,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_heardof");
 const ONE_THIRD_RULE: &str = include_str!("../../../src/one_third_rule.rs");
 
 /// An empty folder for the test of this name.
-fn folder(name: &str) -> PathBuf {
+pub fn folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("files").join(name);
     // It is there only if the test ran before.
     let _ = fs::remove_dir_all(&folder);
@@ -18,7 +18,7 @@ fn folder(name: &str) -> PathBuf {
 }
 
 /// The exit code, and what was printed, of `heardof LINE` in this folder with this on standard input.
-fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
+pub fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
     let mut command = Command::new(PROGRAM);
     command.args(line.split_whitespace()).current_dir(folder);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program starts");

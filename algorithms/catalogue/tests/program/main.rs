@@ -3,6 +3,8 @@
 mod bad_input;
 mod documents;
 mod files;
+mod ghosts;
+mod incomplete;
 mod mutants_proved;
 mod prover_verdicts;
 mod restarts;

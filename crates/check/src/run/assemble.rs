@@ -1,26 +1,25 @@
 //! One report of the outcomes of all explorations.
 
-use super::batch::Outcome;
+use super::batch::{Batch, Outcome};
 use super::period::predicates_are_timeless;
 use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::live::marked;
-use crate::options::Options;
 use crate::requirement::{Coverage, Reason};
-use crate::text::Facts;
 use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
 
 /// The report and its coverage, from one outcome for each row. `found` are the violations of all rows, and `forged` is the note on
 /// forged messages.
 pub(super) fn assemble(
-    a: &Algorithm,
-    facts: &Facts,
+    Batch { machine, text, facts, options, .. }: Batch<'_>,
     rows: &[Outcome],
     found: Vec<Violation>,
     forged: Option<String>,
-    options: &Options,
 ) -> (Report, Coverage) {
+    let a = machine.algorithm();
+    // A predicate that depends on the round or the state may admit a good phase after the explored ones.
+    let sees_all_phases = !facts.uses_round || text.program().is_ok_and(|program| predicates_are_timeless(program.typed()));
     let (mut report, mut coverage, mut unsaid) = (Report::default(), Coverage::default(), vec![]);
     for row in rows {
         coverage.merge(&row.coverage);
@@ -29,8 +28,7 @@ pub(super) fn assemble(
         unsaid.extend(never_admitted(a, row).map(|(names, why)| (&row.figures, names, why)));
         let Some(admitted) = &row.good_stages else { continue };
         let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
-        // A predicate that depends on the round or the state may admit a good phase after the explored ones.
-        if admitted.is_empty() && has_predicate && (!facts.uses_round || predicates_are_timeless(a)) {
+        if admitted.is_empty() && has_predicate && sees_all_phases {
             let Figures { n, parameters, .. } = &row.figures;
             // The predicates may exclude some parameters from the claim of termination.
             if rows.iter().any(|other| other.figures.n == *n && other.good_stages.as_ref().is_some_and(|stages| !stages.is_empty())) {

@@ -102,7 +102,9 @@ impl Batch<'_> {
     /// Explores the system in which the round number starts again after each period.
     fn folded(&self, size: &Size, inputs: &[Datum]) -> Result<Folded, CheckError> {
         let a = self.machine.algorithm();
-        let Some(period) = period(a, self.facts, size.n) else { return Ok(Folded::NotPeriodic) };
+        let Some(period) = self.text.program().ok().and_then(|program| period(program.typed(), size.n)) else {
+            return Ok(Folded::NotPeriodic);
+        };
         if self.unfoldable {
             return Ok(Folded::TooLarge);
         }

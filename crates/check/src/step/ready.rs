@@ -14,6 +14,7 @@ use crate::joint::{Numbered, Trouble};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::mailbox::Mailbox;
+use heardof_core::typed::Effects;
 use heardof_core::{Datum, Pid, Progress};
 use std::rc::Rc;
 
@@ -41,7 +42,9 @@ pub(super) struct Cache {
 impl Stepper<'_> {
     /// A process that blocks, if `ready` keeps the round that `rule` admits from `row` from ending.
     pub fn waiting(&mut self, row: &[u32], firsts: &[u32], rule: &Numbered) -> Result<Option<Waiting>, Trouble> {
-        if self.set.machine.algorithm().rounds[self.round(row) % self.rounds].ready.is_none() {
+        let program = self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
+        let ready = &program.typed().rounds[self.round(row) % self.rounds].ready;
+        if !ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)) {
             return Ok(None);
         }
         let (mut way, mut ways) = (0, 1);

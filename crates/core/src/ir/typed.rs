@@ -12,6 +12,7 @@
 //!
 //! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead.
 
+pub mod ghost;
 mod lower;
 #[cfg(test)]
 mod tests;
