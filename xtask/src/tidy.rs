@@ -47,6 +47,7 @@ const ARROWS: [(&str, &[&str]); 26] = [
     (
         "campaign",
         &[
+            "heardof",
             "heardof-builtins",
             "heardof-core",
             "heardof-algorithms",
@@ -117,10 +118,11 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
             "crates/cli/",
             "crates/logic/src/solver/",
             "crates/certify/src/script.rs",
+            "crates/campaign/src/compiled/rustc.rs",
             "crates/canaries/src/tools.rs",
             "crates/test-support/",
         ],
-        "only the command line and the solvers' drivers start processes",
+        "only the command line and the drivers of solvers and rustc start processes",
     ),
     ("SystemTime", &["crates/net/src/clock.rs"], "wall clocks jump, so use them only for calendar time"),
     ("todo!(", &[], "no placeholders"),

@@ -1,25 +1,39 @@
-//! Random algorithms against checker, prover and certificate checker: where these disagree, one of them is wrong.
+//! Tests Heardof's tools with random algorithms. Where two of them disagree, or one disagrees with rustc, a tool has a defect.
 //!
-//! * [`cases`]: a number becomes a text, with seeded chance (`dice`): made up (`generate`, without most of what is false: `sieve`), or a
-//!   mutant of an algorithm that works (`mutate`)
-//! * [`reading`]: texts as algorithms, read as users' files are
-//! * [`oracle`]: what must be so whatever the text
-//! * [`shrink()`]: short texts that show the same
+//! The first two campaigns use well-typed sources from the table of operations ([`synthesize`], `tree`, [`reduce()`]):
 //!
-//! Worked example: `cargo run --release -p heardof-campaign -- --seed 7 --cases 1` judges text number 7 and says what is wrong with the tools.
+//! * [`compiled`]: the reader and the evaluator against rustc, also on sources with a type error (`mistake`)
+//! * [`rewritten`]: the checker and the prover against themselves, before and after a `rewrite`
+//!
+//! The third needs claims that are often true, so it uses sources with a theme (`generate`, `sieve`) and mutants of real algorithms
+//! (`mutate`), both from [`cases`], and reduces them as text ([`shrink()`]):
+//!
+//! * [`oracle`]: the prover against the checker, the certificate checker and the simulator
+//!
+//! Example: `cargo run --release -p heardof-campaign -- compile --seed 7 --cases 1 --print` shows the source of seed 7 and its outcome.
 
 #![forbid(unsafe_code)]
 
 pub mod cases;
+pub mod compiled;
 pub mod dice;
 pub mod generate;
 pub mod meaning;
+mod mistake;
 mod mutate;
 pub mod oracle;
 mod panics;
 mod places;
 pub mod reading;
+mod reduce;
+mod rewrite;
+pub mod rewritten;
 mod shrink;
 mod sieve;
+pub mod synthesize;
+mod tree;
 
+pub use reduce::reduce;
+pub use rewrite::RewriteKind;
 pub use shrink::shrink;
+pub use tree::Source;

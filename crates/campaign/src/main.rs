@@ -2,6 +2,8 @@
 
 #![forbid(unsafe_code)]
 
+mod commands;
+
 use clap::Parser;
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Figures, Findings, Judge};
@@ -16,20 +18,25 @@ use std::time::Duration;
 
 /// Tests the checker, the prover and the certificate checker on random algorithms.
 ///
-/// Each seed generates an algorithm. The tools must agree on it: proved claims hold for n = 1..3 and in simulated runs,
+/// Without a subcommand, each seed generates an algorithm. The tools must agree on it: proved claims hold for n = 1..3 and in simulated runs,
 /// the interpreter can replay counterexamples, certificates are accepted, and reduction changes no verdict.
 /// An algorithm that exposes a fault is shrunk and printed.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof-campaign",
+    args_conflicts_with_subcommands = true,
     after_help = "Examples:
   cargo run --release -p heardof-campaign -- --minutes 10             # ten minutes, from seed 0
   cargo run --release -p heardof-campaign -- --seed 815 --cases 1     # repeat seed 815
   cargo run --release -p heardof-campaign -- target/campaign/815.rs   # a saved algorithm
+  cargo run --release -p heardof-campaign -- compile --cases 2000     # compare with rustc
+  cargo run --release -p heardof-campaign -- rewrite --cases 10000    # rewrites that must keep the verdict
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]
 struct Arguments {
+    #[command(subcommand)]
+    command: Option<commands::Command>,
     /// Files with algorithms to test instead of random ones.
     files: Vec<PathBuf>,
     /// The first seed.
@@ -66,7 +73,10 @@ const LONGEST: Duration = Duration::from_secs(40);
 const NEWS: Duration = Duration::from_secs(10);
 
 fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let mut arguments = Arguments::parse();
+    if let Some(command) = arguments.command.take() {
+        return command.run().unwrap_or_else(|error| failed(&error.to_string()));
+    }
     let judge = match Judge::new(Duration::from_millis(arguments.timeout)) {
         Ok(judge) => judge,
         Err(error) => return failed(&error.to_string()),

@@ -3,22 +3,10 @@
 use crate::dice::Dice;
 use crate::places::{Edit, Place, Places, edited};
 use crate::reading::read;
+use heardof_builtins::{Builtin, Signature};
 
-/// Words that take the place of each other.
-const ALIKE: [&[&str]; 12] = [
-    &["<", "<=", ">", ">=", "==", "!="],
-    &["&&", "||"],
-    &["+", "-", "*"],
-    &["all", "any"],
-    &["forall", "exists"],
-    &["min", "max", "most_often"],
-    &["min", "max", "saturating_sub", "abs_diff"],
-    &["union", "intersection", "difference"],
-    &["is_some", "is_none"],
-    &["is_some_and", "is_none_or"],
-    &["id", "coordinator"],
-    &["round", "n"],
-];
+/// Operators that can replace each other.
+const OPERATORS: [&[&str]; 3] = [&["<", "<=", ">", ">=", "==", "!="], &["&&", "||"], &["+", "-", "*"]];
 /// How many changed texts are read until one makes sense.
 const TRIES: usize = 25;
 
@@ -68,7 +56,13 @@ fn another(word: &str, dice: &mut Dice) -> Option<String> {
     if let Ok(truth) = word.parse::<bool>() {
         return Some((!truth).to_string());
     }
-    let groups: Vec<&&[&str]> = ALIKE.iter().filter(|group| group.contains(&word)).collect();
-    let group = dice.one_of(some(&groups)?);
-    Some(dice.one_of(group).to_string())
+    if let Some(group) = OPERATORS.iter().find(|group| group.contains(&word)) {
+        return Some(dice.one_of(group).to_string());
+    }
+    // The word is a method whose receiver is not known here. `mutate` discards a replacement that the reader refuses.
+    let rows = || Builtin::ALL.iter().filter(|operation| operation.is_public()).map(|operation| operation.signature());
+    let types = |row: &Signature| (row.receiver, row.parameters, row.result);
+    let is_alike = |other: &&Signature| other.name != word && rows().any(|row| row.name == word && types(row) == types(other));
+    let alike: Vec<&Signature> = rows().filter(is_alike).collect();
+    Some(dice.one_of(some(&alike)?).name.to_string())
 }

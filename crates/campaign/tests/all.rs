@@ -1,5 +1,6 @@
 //! The tests of the campaign.
 
 mod meaning;
-mod operations;
+mod rewrites;
+mod rustc;
 mod short;

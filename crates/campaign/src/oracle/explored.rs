@@ -5,7 +5,7 @@ use crate::panics::guarded;
 use heardof_check::{CheckError, Options, Report, check, induction};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind};
-use heardof_core::machine::{Interpreted, Machine, Stuck};
+use heardof_core::machine::{Interpreted, Stuck};
 use heardof_core::program::Program;
 use std::collections::BTreeSet;
 
@@ -66,7 +66,6 @@ fn is_of_a_step(algorithm: &Algorithm, name: &str) -> bool {
 /// Explores with up to three processes, both ways.
 pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
     let machine = Interpreted::new(algorithm.clone());
-    // As users' files are checked: another interpreter, and so the two are compared as well.
     let program = match Program::new(algorithm) {
         Ok(program) => program,
         Err(error) => {
@@ -78,8 +77,7 @@ pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
     for n in 1..=3 {
         let look = |reduce: bool| {
             let options = Options { n: Some(n..=n), reduce, limit_asked: Some(LIMIT), limit_states: LIMIT, ..Options::default() };
-            let machine: &dyn Machine = if reduce { &program } else { &machine };
-            guarded(|| check(machine, &options, &|_| {}))
+            guarded(|| check(&program, &options, &|_| {}))
         };
         let (reduced, whole) = match (look(true), look(false)) {
             (Ok(reduced), Ok(whole)) => (reduced, whole),

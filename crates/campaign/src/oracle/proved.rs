@@ -6,9 +6,11 @@ use super::{Fault, Findings, Judge};
 use crate::dice::Dice;
 use crate::meaning::{claims, rounds};
 use crate::panics::guarded;
+use heardof_builtins::Effects;
 use heardof_certify::check_condition;
-use heardof_core::ir::{Algorithm, Expr, ExprNode, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
+use heardof_core::typed::Typed;
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::lower::lower;
@@ -130,8 +132,7 @@ impl Judge {
 /// Compares the formulas with the interpreter on a few random systems.
 fn meant(algorithm: &Algorithm, problem: &Problem, findings: &mut Findings) {
     // The models of formulas here have no requests.
-    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if name == "request");
-    if algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks))) {
+    if Typed::new(algorithm).is_ok_and(|typed| typed.all_functions().any(|function| function.effects().contains(Effects::REQUEST))) {
         return;
     }
     let dice = &mut Dice::new(0);

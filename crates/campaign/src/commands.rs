@@ -1,0 +1,251 @@
+//! The subcommands `compile` and `rewrite`: their loops, progress and reports.
+
+use clap::{Args, Subcommand};
+use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
+use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
+use heardof_campaign::{Source, reduce};
+use heardof_prove::clock::Stopwatch;
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+/// How many sources are printed for each kind of disagreement.
+const SHOWN_PER_KIND: usize = 3;
+/// How many candidates share a run of rustc while a source is reduced.
+const REDUCTION_BATCH: usize = 6;
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+const COMMAND: &str = "cargo run --release -p heardof-campaign --";
+
+type Failure = Box<dyn Error>;
+
+#[derive(Subcommand, Debug)]
+pub enum Command {
+    /// Compile random algorithms with rustc, and compare them with the reader and the evaluator.
+    ///
+    /// The reader must refuse what rustc refuses, the macros must describe the algorithm that the reader reads, and every function
+    /// must have the same result or the same panic in both. One seed in seven has an injected type error.
+    Compile {
+        /// Files to compare instead of random algorithms. Each must call its state `Case`.
+        files: Vec<PathBuf>,
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 200)]
+        cases: u64,
+        /// The number of algorithms in one run of rustc.
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
+        batch: u64,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// Rewrite random algorithms without changing their meaning, and compare the verdicts before and after.
+    ///
+    /// Each seed applies one to three rewrites: extract a helper, alias a variable or a type, rename, move into a module, add an unused
+    /// field. The verdict of `check` for n = 1 and n = 2 must stay, and so must that of `prove` for a sample.
+    Rewrite {
+        /// The number of rewritten algorithms.
+        #[arg(long, default_value_t = 1000)]
+        cases: u64,
+        /// Also run the prover on every seed that is a multiple of this number; 0 for none.
+        #[arg(long, default_value_t = 50)]
+        prove_every: u64,
+        #[command(flatten)]
+        common: Common,
+    },
+}
+
+#[derive(Args, Debug)]
+pub struct Common {
+    /// The first seed.
+    #[arg(long, default_value_t = 0)]
+    seed: u64,
+    /// The time limit for reducing each source that shows a disagreement, in seconds.
+    #[arg(long, default_value_t = 20)]
+    reduce: u64,
+    /// The directory for sources that show a disagreement.
+    #[arg(long, default_value = "target/campaign")]
+    keep: PathBuf,
+    /// Print every source and its outcome.
+    #[arg(long)]
+    print: bool,
+}
+
+impl Command {
+    pub fn run(self) -> Result<ExitCode, Failure> {
+        let report = match self {
+            Command::Compile { files, cases, batch, common } if files.is_empty() => compile(Report::new(common), cases, batch)?,
+            Command::Compile { files, common, .. } => compile_files(Report::new(common), &files)?,
+            Command::Rewrite { cases, prove_every, common } => rewrite(Report::new(common), cases, prove_every)?,
+        };
+        report.counts.iter().chain(&report.disagreements).for_each(|(what, count)| println!("{count:>9}  {what}"));
+        println!("{} disagreements ({:.0} s)", report.disagreements.values().sum::<usize>(), report.started.elapsed().as_secs_f64());
+        Ok(ExitCode::from(u8::from(!report.disagreements.is_empty())))
+    }
+}
+
+struct Report {
+    options: Common,
+    started: Stopwatch,
+    last_progress: Duration,
+    /// The lines of the summary with their counts.
+    counts: BTreeMap<String, usize>,
+    disagreements: BTreeMap<String, usize>,
+}
+
+impl Report {
+    fn new(options: Common) -> Report {
+        Report {
+            options,
+            started: Stopwatch::start(),
+            last_progress: Duration::ZERO,
+            counts: BTreeMap::new(),
+            disagreements: BTreeMap::new(),
+        }
+    }
+
+    fn seeds(&self, cases: u64) -> std::ops::Range<u64> {
+        self.options.seed..self.options.seed.saturating_add(cases)
+    }
+
+    fn count(&mut self, what: impl Into<String>, amount: usize) {
+        *self.counts.entry(what.into()).or_default() += amount;
+    }
+
+    fn progress(&mut self, seed: u64, cases: u64) {
+        if self.started.elapsed() > self.last_progress + PROGRESS_INTERVAL {
+            self.last_progress = self.started.elapsed();
+            let (done, found) = (seed - self.options.seed + 1, self.disagreements.values().sum::<usize>());
+            eprintln!("seed {seed}: {done} of {cases}, {found} disagreements ({} s)", self.last_progress.as_secs());
+        }
+    }
+
+    /// Prints and counts a disagreement, and returns whether its source is to be shown.
+    fn disagreement(&mut self, name: &str, kind: &str, details: &str) -> bool {
+        println!("{name}: {kind}: {details}");
+        let count = self.disagreements.entry(format!("DISAGREEMENT: {kind}")).or_default();
+        *count += 1;
+        *count <= SHOWN_PER_KIND
+    }
+
+    fn reduction_deadline(&self) -> impl Fn() -> bool + use<> {
+        let (started, limit) = (Stopwatch::start(), Duration::from_secs(self.options.reduce));
+        move || started.elapsed() >= limit
+    }
+
+    fn show(&self, name: &str, source: &Source) -> Result<(), Failure> {
+        let (path, text) = (self.options.keep.join(name), source.to_string());
+        println!("// {}\n{text}", path.display());
+        let written = std::fs::create_dir_all(&self.options.keep).and_then(|()| std::fs::write(&path, text));
+        Ok(written.map_err(|error| format!("{}: {error}", path.display()))?)
+    }
+
+    /// Counts an outcome. Returns the kind of a disagreement whose source is to be shown.
+    fn outcome(&mut self, name: &str, outcome: &Outcome) -> Option<Disagreement> {
+        match outcome {
+            Outcome::Agree { calls, panics } => {
+                self.count("algorithms compiled and equal", 1);
+                self.count("calls compared", *calls);
+                self.count("calls compared that panic", *panics);
+            }
+            Outcome::BothRefuse(_) => self.count("refused by rustc and the reader", 1),
+            Outcome::ReaderRefuses(error) => {
+                println!("{name}: only the reader refuses: {error}");
+                self.count("refused by the reader alone", 1);
+            }
+            Outcome::Disagree(kind, details) => return self.disagreement(name, &kind.to_string(), details).then_some(*kind),
+        }
+        None
+    }
+}
+
+fn compile_files(mut report: Report, files: &[PathBuf]) -> Result<Report, Failure> {
+    let read = |file: &PathBuf| std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()));
+    let texts = files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+    for (file, outcome) in files.iter().zip(compiled::compare(&Compiler::new()?, &texts)?) {
+        if let Outcome::BothRefuse(error) = &outcome {
+            println!("{}:{error}", file.display());
+        }
+        report.outcome(&file.display().to_string(), &outcome);
+    }
+    Ok(report)
+}
+
+fn compile(mut report: Report, cases: u64, batch: u64) -> Result<Report, Failure> {
+    let compiler = Compiler::new()?;
+    let compare = |sources: &[Source]| compiled::compare(&compiler, &sources.iter().map(Source::to_string).collect::<Vec<_>>());
+    let all = report.seeds(cases);
+    for first in all.clone().step_by(usize::try_from(batch)?) {
+        let seeds = first..first.saturating_add(batch).min(all.end);
+        let sources: Vec<Source> = seeds.clone().map(compiled::source).collect();
+        let outcomes = compare(&sources)?;
+        for ((seed, source), outcome) in seeds.clone().zip(sources).zip(outcomes) {
+            if report.options.print {
+                println!("// seed {seed}: {outcome:?}\n{source}");
+            }
+            let Some(kind) = report.outcome(&format!("seed {seed}"), &outcome) else { continue };
+            let shows = |outcome: &Outcome| matches!(outcome, Outcome::Disagree(found, _) if *found == kind);
+            let mut first_showing = |candidates: &[Source]| compare(candidates).ok()?.iter().position(shows);
+            report
+                .show(&format!("compile_{seed}.rs"), &reduce(source, REDUCTION_BATCH, &report.reduction_deadline(), &mut first_showing))?;
+            println!("reproduce: {COMMAND} compile --seed {seed} --cases 1, or {COMMAND} compile FILE\n");
+        }
+        report.progress(seeds.end - 1, cases);
+    }
+    Ok(report)
+}
+
+fn rewrite(mut report: Report, cases: u64, prove_every: u64) -> Result<Report, Failure> {
+    let prover = (prove_every > 0).then(Tool::prover).transpose()?;
+    let mut checked_original: Option<Verdict> = None;
+    for seed in report.seeds(cases) {
+        let trial = Trial::new(seed);
+        let (original, rewritten) = (&trial.original, trial.rewritten());
+        trial.kinds().iter().for_each(|kind| report.count(format!("rewrites: {kind:?}"), 1));
+        let known = checked_original.take().filter(|_| !seed.is_multiple_of(SEEDS_PER_ALGORITHM));
+        let checked = checked_original.insert(known.unwrap_or_else(|| Tool::Checker.verdict(original, original)));
+        let mut tools = vec![("check", &Tool::Checker, checked.clone())];
+        tools.extend(
+            prover.iter().filter(|_| seed.is_multiple_of(prove_every)).map(|tool| ("prove", tool, tool.verdict(original, original))),
+        );
+        for (name, tool, before) in tools {
+            let after = tool.verdict(&rewritten, original);
+            if report.options.print {
+                println!("// seed {seed}, {name}: {before:?}\n{original}\n// after {:?}: {after:?}\n{rewritten}", trial.kinds());
+            }
+            let (change, details) = match before.compare(&after) {
+                Ok(compared) => {
+                    report.count(format!("{name}: {}", summary(&before, compared)), 1);
+                    continue;
+                }
+                Err(difference) => difference,
+            };
+            if report.disagreement(&format!("seed {seed}"), &format!("{name}: {change}"), &format!("{:?}: {details}", trial.kinds())) {
+                let shows = |source: &Source| tool.compare(&trial.of(source.clone())).is_err_and(|(found, _)| found == change);
+                let reduced =
+                    trial.of(reduce(original.clone(), 1, &report.reduction_deadline(), &mut |sources| sources.iter().position(shows)));
+                report.show(&format!("rewrite_{seed}_{name}_before.rs"), &reduced.original)?;
+                report.show(&format!("rewrite_{seed}_{name}_after.rs"), &reduced.rewritten())?;
+                println!(
+                    "reproduce: {COMMAND} rewrite --seed {seed} --cases 1 --prove-every {}\n",
+                    u8::from(matches!(tool, Tool::Prover(_)))
+                );
+            }
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+/// The line of the summary for a verdict that a rewrite kept.
+fn summary(verdict: &Verdict, compared: usize) -> &'static str {
+    match verdict {
+        Verdict::Answers(answers) if compared > 0 => match answers.values().max() {
+            Some(Answer::Holds) | None => "kept: all claims hold",
+            Some(Answer::Violated(_) | Answer::Refuted) => "kept: a claim fails",
+            Some(Answer::Stuck) => "kept: a function panics",
+            Some(Answer::NotCovered) => "kept: not covered",
+        },
+        Verdict::Answers(_) => "not compared: a limit is exceeded",
+        Verdict::Refused(_) | Verdict::Crash(_) => "not compared: the original is refused",
+    }
+}
