@@ -10,7 +10,7 @@ use heardof_builtins::Effects;
 use heardof_certify::check_condition;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
-use heardof_core::typed::Typed;
+use heardof_core::ir::typed::Typed;
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::lower::lower;
