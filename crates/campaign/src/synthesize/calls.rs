@@ -57,6 +57,12 @@ impl Generator {
         Some(self.adapted(scope, &instance, goal, Open, 0))
     }
 
+    /// A call of an operation that has this effect.
+    pub(super) fn call_with_effect(&mut self, scope: &Scope, goal: &Ty, effect: Effects) -> Option<Node> {
+        let instance = self.choose(scope, goal, &|operation| operation.effects().contains(effect))?;
+        Some(self.adapted(scope, &instance, goal, Open, 0))
+    }
+
     /// A call of an operation that this seed is to use and has not used yet.
     pub(super) fn wanted_call(&mut self, scope: &Scope, goal: &Ty, inference: Inference, depth: usize) -> Option<Node> {
         let missing: Vec<Builtin> = self.wanted.difference(&self.used).copied().collect();

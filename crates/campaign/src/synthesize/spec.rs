@@ -8,6 +8,7 @@ use super::scope::Scope;
 use super::{Generator, Profile};
 use crate::tree::Part::{Declare, Operand};
 use crate::tree::{Binding, Kind, Node, Part, STATE_NAME, Slot, Symbol, Ty, code, separated};
+use heardof_builtins::Effects;
 
 const STATE: &[(&str, Ty)] = &[("s", Ty::System)];
 const STEP: &[(&str, Ty)] = &[("old", Ty::System), ("new", Ty::System)];
@@ -41,8 +42,10 @@ impl Generator {
         let round = *self.dice.one_of(rounds);
         let marks = [code!["property"], code!["invariant"], code!["invariant(always)"], code!["invariant(before(", round, "))"]];
         let mark = self.dice.one_of(&marks).clone();
-        functions.push(self.spec_function(mark, "claim", STATE, &Generator::formula));
-        if self.chance(25, 40) {
+        if self.chance(100, 55) {
+            functions.push(self.spec_function(mark, "claim", STATE, &Generator::formula));
+        }
+        if self.chance(25, 25) {
             functions.push(self.spec_function(code!["property"], "step", STEP, &Generator::formula));
         }
         if let Some(flag) = flag {
@@ -52,7 +55,7 @@ impl Generator {
             let field = self.state.fields()[0].0;
             let same: Body<'_> =
                 &|generator, scope| generator.of_every_process(scope, &|state, first| code![state, ".", field, " == ", first, ".", field]);
-            if self.dice.percent(40) {
+            if self.dice.percent(25) {
                 functions.push(self.spec_function(code!["property"], "unchanged", STATE, same));
             }
         }
@@ -116,7 +119,7 @@ impl Generator {
                     1 => code![ho, ".of(", i, ").contains(&", i, ")"],
                     _ => code![ho, ".of(", i, ").len() == ", ho, ".n()"],
                 };
-                let exception = generator.value(inner, &Ty::Bool, Expected, 1);
+                let exception = generator.exception(inner);
                 generator.combined(strong, exception)
             });
         }
@@ -126,8 +129,31 @@ impl Generator {
             2 => code![ho, ".kernel().len() == ", ho, ".n()"],
             _ => code![ho, ".min_len() == ", ho, ".n()"],
         };
-        let exception = self.formula(scope);
+        let exception = match self.dice.percent(60) {
+            true => self.quantified(scope, "exists", &|generator, inner, _, _| generator.exception(inner)),
+            false => self.formula(scope),
+        };
         self.combined(strong, exception)
+    }
+
+    /// A condition under which a predicate lets a process miss messages. Most read something that the checker tracks only if its
+    /// analysis finds the read.
+    fn exception(&mut self, scope: &Scope) -> Node {
+        let tracked = [Effects::COIN, Effects::PAST_KERNEL, Effects::ROUND, Effects::PHASE, Effects::COORDINATOR, Effects::PARAMETERS];
+        let effect = *self.dice.one_of(&tracked);
+        for ty in [Ty::Bool, Ty::Pid.set(), Ty::USIZE, Ty::Phase, Ty::Pid] {
+            if self.dice.percent(80)
+                && let Some(read) = self.call_with_effect(scope, &ty, effect)
+            {
+                if ty == Ty::Bool {
+                    return read;
+                }
+                let other = self.value(scope, &ty, Expected, 0);
+                let operator = *self.dice.one_of(&[" == ", " != "]);
+                return self.loose(&Ty::Bool, code![Operand(read), operator, Operand(other)]);
+            }
+        }
+        self.value(scope, &Ty::Bool, Expected, 1)
     }
 
     fn combined(&mut self, strong: Vec<Part>, random: Node) -> Node {
