@@ -4,11 +4,14 @@
 //! A counterexample to induction is a state that satisfies the invariants; whether a run reaches it, the prover does not know. The checker
 //! knows for small n, and its answer distinguishes a wrong algorithm from an invariant that is too weak.
 
+use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use crate::show::{program, table};
-use heardof_check::{Options, Violation, check, least_room};
+use heardof_check::limits::Cause;
+use heardof_check::{Interrupt, Monitor, Options, Violation, assess, least_room_monitored};
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
+use heardof_prove::effort::SLACK;
 use heardof_prove::finite::Model;
 use heardof_prove::finite::broken::Broken;
 use heardof_prove::prove::{Proof, Verdict};
@@ -53,7 +56,8 @@ pub fn refuted(entry: &Entry, problem: &Problem, proofs: &[Proof], timeout: Dura
     let later: Vec<(&Condition, &Model)> = pairs().filter(|(c, _)| c.kind != ConditionKind::Initial).collect();
     let largest = later.iter().map(|(_, model)| model.n as usize).max();
     let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
-    let runs = largest.map(|largest| runs(&*entry.machine, largest, live));
+    let limits = Limits { time: Some(timeout.saturating_mul(SLACK)), memory: default_memory_limit() };
+    let runs = largest.map(|largest| limits.enforce(|interrupt| runs(&*entry.machine, largest, live, interrupt)));
     pairs().map(|(condition, model)| one(entry, problem, condition, model, runs.as_ref(), timeout)).collect()
 }
 
@@ -94,12 +98,12 @@ const MOST_STATES: u64 = 200_000;
 const MOST_PROCESSES: usize = 7;
 
 /// Runs with more and more processes.
-fn runs(machine: &dyn Machine, largest: usize, liveness: bool) -> Runs {
-    let mut runs = Runs::default();
+fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Interrupt) -> Runs {
+    let (mut runs, monitor) = (Runs::default(), Monitor::default().interrupted_by(interrupt));
     for n in 1..=MOST_PROCESSES {
         let options = Options { n: Some(n..=n), liveness, limit_states: MOST_STATES, limit_asked: Some(MOST), ..Options::default() };
-        let report = match check(machine, &options, &|_| ()) {
-            Ok(report) => report,
+        let (report, incomplete) = match assess(machine, &options, monitor) {
+            Ok(assessment) => (assessment.report, assessment.incomplete),
             // With so few processes the specification demands nothing.
             Err(heardof_check::CheckError::NoParameters { .. }) => continue,
             Err(error) => {
@@ -107,12 +111,13 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool) -> Runs {
                 break;
             }
         };
-        if report.figures.is_empty() {
-            runs.obstacle = Some(format!("n = {n} takes too long"));
+        runs.add(report.violations, n);
+        if incomplete.is_some() || report.figures.is_empty() {
+            let by_limit = incomplete.filter(|incomplete| incomplete.cause != Cause::Budget).map(|incomplete| incomplete.to_string());
+            runs.obstacle = Some(by_limit.unwrap_or_else(|| format!("n = {n} takes too long")));
             break;
         }
         runs.upto = n;
-        runs.add(report.violations, n);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
         if generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
@@ -120,7 +125,7 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool) -> Runs {
     }
     if runs.violated.is_empty()
         && runs.upto < largest
-        && let Some((n, found)) = least_room(machine, runs.upto)
+        && let Some((n, found)) = least_room_monitored(machine, runs.upto, monitor)
     {
         runs.beyond = Some(n);
         runs.add(found, n);
@@ -284,6 +289,7 @@ fn broken_json(broken: &Broken) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use heardof_check::limits::Cause;
     use heardof_core::machine::Interpreted;
     use std::path::Path;
 
@@ -297,7 +303,7 @@ mod tests {
     #[test]
     fn what_is_violated_is_named_once() {
         let options = Options { n: Some(1..=1), ..Options::default() };
-        let found = check(&outlasts(), &options, &|_| ()).expect("a report").violations;
+        let found = heardof_check::check(&outlasts(), &options, &|_| ()).expect("a report").violations;
         let mut runs = Runs::default();
         runs.add(found.clone(), 1);
         runs.add(found, 2);
@@ -307,8 +313,15 @@ mod tests {
     /// With three processes there are hundreds of first configurations, and hundreds of states from each.
     #[test]
     fn a_size_that_takes_long_is_given_up() {
-        let runs = runs(&outlasts(), 1, false);
+        let runs = runs(&outlasts(), 1, false, &Interrupt::new());
         assert_eq!((runs.upto, runs.obstacle.as_deref()), (2, Some("n = 3 takes too long")));
         assert_eq!(runs.find(|_, name| name == "stays"), Some(("stays", 1)));
+    }
+
+    #[test]
+    fn a_limit_ends_the_runs_and_is_named() {
+        let interrupt = Interrupt::new();
+        interrupt.raise(heardof_check::Limit::Memory);
+        assert_eq!(runs(&outlasts(), 3, false, &interrupt).text(), "the memory limit was reached at n = 1");
     }
 }

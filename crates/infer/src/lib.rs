@@ -29,7 +29,8 @@ pub mod vocabulary;
 
 use arena::Arena;
 use candidate::{Candidate, Item};
-use heardof_check::{CheckError, Options, sift};
+use heardof_check::sift::sift_monitored;
+use heardof_check::{CheckError, Interrupt, Monitor, Options};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
@@ -178,10 +179,11 @@ impl From<SolverError> for InferError {
 /// # Errors
 /// When the algorithm is outside of what checker and prover cover, or there is no solver. That nothing was found is no error.
 pub fn infer(a: &Algorithm, settings: &Settings, progress: &(dyn Fn(String) + Sync)) -> Result<Report, InferError> {
-    Ok(infer_and_prove(a, settings, settings.condition, progress)?.report)
+    Ok(infer_and_prove(a, settings, settings.condition, &Interrupt::new(), progress)?.report)
 }
 
-/// As [`infer`]. `timeout` limits each condition of the final proof of the whole specification.
+/// As [`infer`]. `timeout` limits each condition of the final proof of the whole specification. `interrupt` ends the exploration of
+/// reachable states early, which only leaves more candidates.
 ///
 /// # Errors
 /// As [`infer`].
@@ -189,6 +191,7 @@ pub fn infer_and_prove(
     a: &Algorithm,
     settings: &Settings,
     timeout: Duration,
+    interrupt: &Interrupt,
     progress: &(dyn Fn(String) + Sync),
 ) -> Result<Inference, InferError> {
     let bare = candidate::bare(a);
@@ -201,7 +204,7 @@ pub fn infer_and_prove(
     }
     let (clock, left) = (Stopwatch::start(), Left::default());
     let mut search = Search { written: a, bare: &bare, candidates: &candidates, settings, progress, clock, left };
-    let alive = search.explored()?;
+    let alive = search.explored(interrupt)?;
     let mut outcome = search.attempts(alive.clone())?;
     let mut completed = search.complete(&outcome, timeout)?;
 
@@ -253,7 +256,7 @@ impl Search<'_> {
     }
 
     /// The items that no reachable state refutes.
-    fn explored(&mut self) -> Result<BTreeSet<Item>, InferError> {
+    fn explored(&mut self, interrupt: &Interrupt) -> Result<BTreeSet<Item>, InferError> {
         let rounds = self.bare.rounds.len();
         let mut alive: BTreeSet<Item> = (0..self.candidates.len()).flat_map(|c| (0..rounds).map(move |k| (c, k))).collect();
         self.left.drawn = alive.len();
@@ -266,7 +269,7 @@ impl Search<'_> {
             (self.progress)(format!("exploring n = {n}: {} candidates", alive.len()));
             let phases = (rounds > 1).then_some(PHASES);
             let options = Options { n: Some(n..=n), phases, limit_states: MOST_STATES, ..Options::default() };
-            match sift(&machine, &options) {
+            match sift_monitored(&machine, &options, Monitor::default().interrupted_by(interrupt)) {
                 Ok(sifted) => {
                     (self.left.states, self.left.explored) = (self.left.states + sifted.states, n);
                     let violated: BTreeSet<Item> =

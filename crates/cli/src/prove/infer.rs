@@ -3,6 +3,7 @@
 use super::judgement::{Attempted, Judgement, judge};
 use super::{entries, output, settings};
 use crate::args;
+use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner, table};
 use crate::{Failure, Verdict};
@@ -40,7 +41,8 @@ fn infer_one(entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Res
     let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget: timeout };
     let bar = spinner(args.json);
     let progress = |news| bar.set_message(format!("{}: {news}", entry.name));
-    let inference = heardof_infer::infer_and_prove(entry.machine.algorithm(), &settings, timeout, &progress);
+    let (algorithm, exploration) = (entry.machine.algorithm(), Limits { time: Some(timeout), memory: default_memory_limit() });
+    let inference = exploration.enforce(|interrupt| heardof_infer::infer_and_prove(algorithm, &settings, timeout, interrupt, &progress));
     bar.finish_and_clear();
     let Inference { report, lowering, .. } = inference.map_err(|e| Failure::usage(e.to_string()))?;
     let problem = &lowering.problem;
