@@ -173,6 +173,11 @@ impl<V: Value + Ord> Ute<V> {
                 || old[j].vote.is(&new[i].x)
         })
     }
+    /// Everybody hears the T + α + 1 processes that `ready` waits for. With T + α ≥ n no round ends, so there is no good phase.
+    #[liveness]
+    pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
+        ho.forall(|p| ho.of(p).len() > ho.parameters().t + ho.parameters().alpha)
+    }
     /// All hear the same votes, and none of them is corrupted.
     #[liveness(rounds(Vote), stage = 1)]
     pub fn clean(ho: &HeardOf<Self>) -> bool {
