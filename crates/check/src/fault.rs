@@ -135,6 +135,9 @@ pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
         if values.len() > SHOWN {
             names.push(format!(".. ({} values)", values.len()));
         }
+        if !names.is_empty() && round.message.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..))) {
+            names.push("but no string or map".into());
+        }
         let names = if names.is_empty() { format!("no enumerated {}", round.message) } else { names.join(", ") };
         format!("in {} {names}", round.name)
     };

@@ -134,7 +134,7 @@ impl fmt::Display for Reason {
         f.write_str(match self {
             Reason::LivenessOff => "skipped by --no-liveness",
             Reason::GoalsOnly => "only properties and termination were requested",
-            Reason::Induction => "--induction does not check liveness",
+            Reason::Induction => "skipped by --induction",
             Reason::NoLivenessPredicate => "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness",
             Reason::NeverEvaluated => "it applies to no explored state or step",
             Reason::OtherViolation => "a violation ended the search",

@@ -89,12 +89,14 @@ fn the_number_of_explored_phases_does_not_decide_termination() {
         // It does not repeat. The first terminates, the second does not.
         (format!("if {all} && ctx.round() >= 40 {{ p.done = true; }}"), 1, BOUNDED),
         (format!("if {all} && ctx.round() > 0 {{ p.done = p.done || p.k == 1; p.k = 1; }} else {{ p.k = 0; }}"), 1, BOUNDED),
-        // Every good phase suffices.
-        (format!("if {all} {{ p.done = true; p.k = ctx.round(); }}"), 2, Status::Holds),
+        // Every good phase suffices in the explored phases, but not after five bad ones.
+        ("if mailbox.is_empty() { p.k = ctx.round(); } else if p.k < 5 { p.done = true; }".into(), 1, BOUNDED),
     ] {
         let assessment = Sketch { fields: counter, update: &update, ..BASE }.assess(&with(n));
         assert_eq!(status(&assessment, "ends"), expected, "{update}");
     }
+    let update = format!("if {all} {{ p.done = true; p.k = ctx.round(); }}");
+    expect(Sketch { fields: counter, update: &update, specs: &[GOOD, STAGE, ENDS], ..BASE }, 2, "ends", Status::Holds);
     let late = "#[liveness] pub fn late(ho: &HeardOf<Self>) -> bool { ho.round() > 40 }";
     expect(Sketch { specs: &[late, ENDS], ..BASE }, 1, "ends", Status::Unknown(Reason::NoGoodPhase));
 }

@@ -1,8 +1,8 @@
 //! Liveness of one initial configuration, without letting the number of explored phases decide the result.
 //!
 //! If states do not store the round number, the search is exact. Otherwise it ends at the last explored round, and a run that has not
-//! terminated by then may terminate later. Termination then holds if stages of progress imply it, or if every good phase reaches it. In all
-//! other cases the checker tries to close the state space by folding the round number (see `period`), and reports "unknown" if it cannot.
+//! terminated by then may terminate later. Termination then holds if stages of progress imply it. Otherwise the checker tries to
+//! close the state space by folding the round number (see `period`), and reports "unknown" if it cannot.
 //!
 //! Example: a process that counts to ten in a `usize` has not terminated after two phases. No function reads the round number, so the
 //! folded system has eleven states, and ten good phases suffice from each of them.
@@ -81,10 +81,8 @@ impl Batch<'_> {
                 }
             }
             if !decided && !broken_stage {
-                // Termination is its own stage if one good phase reaches it from every explored state.
-                let argued = laddered || worker.phases.stages.len() == 1;
                 let only_waiting = suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
-                if !(argued && only_waiting && (suspected.is_empty() || self.waiting_ends(size, &explored.inputs)?)) {
+                if !(laddered && only_waiting && self.waiting_ends(size, &explored.inputs)?) {
                     live.coverage.doubt_all(a, is_termination, Reason::Bounded);
                 }
             }
