@@ -218,7 +218,10 @@ fn verdicts_on_mutants_are_those_of_brute_force() {
         let algorithm: Algorithm = case.machine.algorithm().clone();
         let (counts_rounds, phases) = (case.counts_rounds, case.phases);
         for mutant in generate(&algorithm).into_iter().step_by(if algorithm.name == "last_voting" { LAST_VOTING_STRIDE } else { 1 }) {
-            let machine = Interpreted::new(mutant.algorithm);
+            let mut mutated = mutant.algorithm;
+            // The twin runs in lock-step and does not model `ready`, which blocks for ever if a mutant sends nothing.
+            mutated.rounds.iter_mut().for_each(|round| round.ready = None);
+            let machine = Interpreted::new(mutated);
             let more = rounds_matter(&mutant.id) && !counts_rounds;
             (case.counts_rounds, case.phases) = if more { (true, 2) } else { (counts_rounds, phases) };
             for difference in compare(&case, &machine, 2, true) {

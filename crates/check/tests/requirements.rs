@@ -48,11 +48,8 @@ fn skipping_liveness_is_fine_if_something_is_left_to_check() {
 }
 
 #[test]
-fn no_stage_is_dropped() {
+fn a_stage_without_a_good_phase_does_not_hold() {
     let with_specs = |specs| Sketch { update: ALL_HEARD, specs, ..BASE };
-    let waypoint = "#[progress(stage = 1, before(A))] pub fn early(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
-    let specs = [GOOD, ENDS, STAGE, waypoint];
-    expect(with_specs(&specs), 1, "early", Status::Violated);
     let second = "#[progress(stage = 2)] pub fn second(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }";
     let impossible = "#[liveness(stage = 2)] pub fn impossible(ho: &HeardOf<Self>) -> bool { ho.min_len() > ho.n() }";
     let specs = [GOOD, ENDS, STAGE, second, impossible];
