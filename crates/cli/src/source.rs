@@ -105,13 +105,13 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
 
 /// Reads a file, or standard input for `-`.
 pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
-    let load = |path: &Path| match path.to_str() {
-        Some("-") => {
-            let mut bytes = vec![];
-            io::stdin().lock().take(heardof_reader::MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
-            Ok(bytes)
-        }
-        _ => std::fs::read(path),
+    // One byte more than the limit shows that a file is too large, even if it is an endless device.
+    let load = |path: &Path| {
+        let source: Box<dyn io::Read> =
+            if path == Path::new("-") { Box::new(io::stdin().lock()) } else { Box::new(std::fs::File::open(path)?) };
+        let mut bytes = vec![];
+        source.take(heardof_reader::MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+        Ok(bytes)
     };
     heardof_reader::read(&PathBuf::from(file), &load, problems)
 }

@@ -168,6 +168,22 @@ algorithm!(
             pub fn max(&self) -> u8 {
                 self.0
             }
+            pub fn borrow(&mut self, amount: u8) {
+                self.0 += amount;
+            }
+        }
+        #[derive(Data)]
+        pub struct Wrapper(u8);
+        impl std::borrow::Borrow<u8> for Wrapper {
+            fn borrow(&self) -> &u8 {
+                &self.0
+            }
+        }
+        impl std::ops::Deref for Wrapper {
+            type Target = u8;
+            fn deref(&self) -> &u8 {
+                &self.0
+            }
         }
     },
     {

@@ -25,7 +25,7 @@ pub fn at(line: usize, column: usize, message: impl Into<String>, help: impl Int
 /// The text of a file, or why it has none.
 pub fn decode(bytes: Vec<u8>) -> Result<String, Diagnostic> {
     if bytes.len() > MAX_BYTES {
-        let message = format!("the file has {} bytes, and at most {MAX_BYTES} are read", bytes.len());
+        let message = format!("the file has too many bytes: at most {MAX_BYTES} are read");
         return Err(at(1, 1, message, "give the file of an algorithm; data and generated code belong elsewhere"));
     }
     const UTF8: &str = "save it as UTF-8, which is what rustc reads";

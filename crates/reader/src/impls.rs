@@ -39,7 +39,8 @@ pub fn check(world: &World<'_>) {
     let modules: Vec<_> = (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
     let mut implemented = BTreeSet::new();
     for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item))) {
-        if may_be_value(world, module, &item.self_ty) {
+        let is_blanket = item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
+        if is_blanket || may_be_value(world, module, &item.self_ty) {
             implemented.extend(item.trait_.as_ref().map(|(path, _)| trait_name(world, module, path).0));
             of_impl(world, module, item, &called);
         }
@@ -53,10 +54,16 @@ pub fn check(world: &World<'_>) {
             }
         }
     }
-    let writes_impl = |name: &str| modules.iter().flat_map(|(_, m)| &m.items.plain.macros).any(|(own, has)| *has && own.unraw() == name);
-    for (module, call) in modules.iter().flat_map(|(k, m)| m.items.plain.calls.iter().map(move |call| (*k, call))) {
-        if writes_impl(&last_name(call)) {
-            world.unexpanded(module, call);
+    // One of the user's macros can call another, so a call of any is suspect if any has an `impl`.
+    let macros = || modules.iter().flat_map(|(_, m)| &m.items.plain.macros);
+    let any_has_impl = macros().any(|(_, has_impl)| *has_impl);
+    for (module, here) in
+        modules.iter().filter(|(k, m)| m.items.has_language() || world.ancestors(*k).iter().any(|a| world.module(*a).file == 0))
+    {
+        for (call, has_impl) in &here.items.plain.calls {
+            if *has_impl || any_has_impl && macros().any(|(name, _)| name.unraw() == last_name(call)) {
+                world.unexpanded(*module, call);
+            }
         }
     }
 }

@@ -8,7 +8,7 @@ use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
 use heardof_syntax::parse::attrs::NoCfg;
 use proc_macro2::{Ident, TokenStream};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 use syn::ext::IdentExt;
@@ -71,6 +71,8 @@ pub struct Type {
     pub derived: Derived,
     /// The names of its variants.
     pub variants: Vec<String>,
+    /// The names of its fields, or their numbers, and who sees each.
+    pub fields: Vec<(String, Visibility)>,
     /// Whether it is a tuple struct or a unit struct, whose name is also a value.
     pub is_constructor: bool,
 }
@@ -314,19 +316,50 @@ impl Items {
             Some((attributes::Ours::Data, _)) => Shape::new(&input, errors).map(Derived::Data),
             None => None,
         };
+        match &input.data {
+            _ if ours.is_none() => {}
+            syn::Data::Struct(data) => unique(data.fields.iter().filter_map(|field| field.ident.as_ref()), errors),
+            syn::Data::Enum(data) => {
+                unique(data.variants.iter().map(|variant| &variant.ident), errors);
+                data.variants.iter().for_each(|variant| unique(variant.fields.iter().filter_map(|field| field.ident.as_ref()), errors));
+            }
+            syn::Data::Union(_) => {}
+        }
+        let name = |k: usize, field: &syn::Field| field.ident.as_ref().map_or_else(|| k.to_string(), |name| name.unraw().to_string());
+        let fields = match &input.data {
+            syn::Data::Struct(data) => data.fields.iter().enumerate().map(|(k, field)| (name(k, field), field.vis.clone())).collect(),
+            syn::Data::Enum(data) => {
+                let fields = data.variants.iter().flat_map(|variant| variant.fields.iter().enumerate());
+                fields.map(|(k, field)| (name(k, field), syn::parse_quote!(pub))).collect()
+            }
+            syn::Data::Union(_) => vec![],
+        };
         let (variants, is_constructor) = match &input.data {
             syn::Data::Enum(data) => (data.variants.iter().map(|v| v.ident.unraw().to_string()).collect(), false),
             syn::Data::Struct(data) => (vec![], !matches!(data.fields, Fields::Named(_))),
             syn::Data::Union(_) => (vec![], false),
         };
-        let content =
-            Content::Type(Type { generics: input.generics, derived: derived.unwrap_or(Derived::Nothing), variants, is_constructor });
+        let content = Content::Type(Type {
+            generics: input.generics,
+            derived: derived.unwrap_or(Derived::Nothing),
+            variants,
+            fields,
+            is_constructor,
+        });
         let attributes = ours.into_iter().map(|(_, path)| path).collect();
         self.entries.push(Rc::new(Entry { attributes, ..Entry::new(Some(input.ident), input.vis, content) }));
     }
 }
 
 const UNKNOWN_ITEM: &str = "the tools cannot read this kind of item";
+
+/// Reports the names that appear twice.
+fn unique<'a>(names: impl Iterator<Item = &'a Ident>, errors: &mut Errors) {
+    let mut seen = BTreeSet::new();
+    for name in names.filter(|name| !seen.insert(name.unraw().to_string())) {
+        errors.add(name, format!("`{name}` appears twice"), "give one of the two another name");
+    }
+}
 
 fn path_of(attr: &Attribute) -> Option<PathBuf> {
     match &attr.meta {

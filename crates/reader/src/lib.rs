@@ -23,6 +23,7 @@ mod cfg;
 mod diagnostic;
 mod file;
 mod heads;
+mod identifiers;
 mod impls;
 mod items;
 mod members;

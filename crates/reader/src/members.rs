@@ -41,11 +41,8 @@ impl Members {
 /// Whether the names of the language are in scope where they are used; otherwise that is all that is said of the module.
 pub fn has_language(world: &World<'_>, module: usize) -> bool {
     let here = world.module(module);
-    let is_ours = |e: &&Rc<Entry>| match &e.content {
-        Content::Type(item) => item.shape().is_some(),
-        Content::Problem(_) | Content::Helper(_) | Content::Process(_) | Content::Round(_) | Content::Spec(_) | Content::Methods(_) => true,
-        _ => false,
-    };
+    // An attribute with a path needs no import.
+    let is_ours = |entry: &&Rc<Entry>| entry.attributes.iter().any(|path| path.get_ident().is_some());
     let Some(first) = here.items.entries.iter().find(is_ours) else { return true };
     let is_there = |name: &str| [Space::Type, Space::Attribute].iter().any(|space| world.find(module, name, *space).is_some());
     if WORDS.iter().any(|name| is_there(name)) {
@@ -95,6 +92,7 @@ pub fn check(world: &World<'_>, module: usize) {
             }
             Content::Spec(s) => {
                 itself(world, module, &s.item.generics, true);
+                has_process(world, module, &s.item.self_ty);
                 calls(world, module, s.marked.iter().map(|m| &m.text).chain(&s.helpers));
                 repeated(
                     world,
@@ -110,6 +108,21 @@ pub fn check(world: &World<'_>, module: usize) {
             _ => {}
         }
         spelling::check(world, module, entry);
+    }
+}
+
+/// Reports a specification that belongs to no algorithm, whose marks no tool would see.
+fn has_process(world: &World<'_>, module: usize, ty: &syn::Type) {
+    let state = item_of(world, module, ty);
+    let is_its_process = |id: Id| matches!(&world.entry(id).content, Content::Process(p) if item_of(world, id.0, &p.item.self_ty) == state);
+    if state.is_none() || !everything(world).any(is_its_process) {
+        let name = last(ty);
+        world.report(
+            module,
+            ty,
+            format!("`{name}` has a specification, but no `#[process]`"),
+            format!("write `#[process] impl Process for {name}`"),
+        );
     }
 }
 

@@ -6,7 +6,7 @@
 use crate::file::{self, File};
 use crate::items::{Child, Items};
 use crate::world::{Home, LANGUAGE, Module, World};
-use crate::{Diagnostic, attributes, brackets, cfg};
+use crate::{Diagnostic, attributes, brackets, cfg, identifiers};
 use heardof_syntax::Errors;
 use std::path::{Path, PathBuf};
 use syn::ext::IdentExt;
@@ -30,10 +30,14 @@ impl World<'_> {
     pub fn file(&self, path: &Path, bytes: Vec<u8>, origin: Origin) -> usize {
         let file = self.files.borrow().len();
         let (text, parsed) = parsed(bytes);
+        let is_ascii = text.is_ascii();
         self.files.borrow_mut().push(File { path: path.to_path_buf(), text });
         let mut errors = Errors::default();
         let items = match parsed {
             Ok(mut parsed) => {
+                if !is_ascii {
+                    identifiers::check(&parsed, &mut errors);
+                }
                 let is_compiled = cfg::configure(&mut parsed.attrs, &mut errors);
                 attributes::of_file(&parsed.attrs, &mut errors);
                 if is_compiled { parsed.items } else { vec![] }

@@ -2,6 +2,7 @@
 //! function, so the bodies are searched as well.
 
 use crate::attributes::is_reader;
+use crate::names::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};
@@ -17,8 +18,8 @@ pub struct Plain {
     pub traits: Vec<ItemTrait>,
     /// The `macro_rules!` definitions: the name, and whether the rules contain an `impl`.
     pub macros: Vec<(Ident, bool)>,
-    /// The macros that are called.
-    pub calls: Vec<Path>,
+    /// The macros that are called, and whether the call itself may bring an `impl`.
+    pub calls: Vec<(Path, bool)>,
 }
 
 impl Plain {
@@ -47,14 +48,19 @@ impl<'ast> Visit<'ast> for Collector<'_> {
         match item {
             Item::Impl(item) => self.plain.impls.push(item.clone()),
             Item::Trait(item) => self.plain.traits.push(item.clone()),
-            Item::Macro(ItemMacro { ident: Some(name), mac, .. }) => self.plain.macros.push((name.clone(), has_impl(mac.tokens.clone()))),
+            Item::Macro(ItemMacro { ident: Some(name), mac, .. }) => {
+                return self.plain.macros.push((name.clone(), has_impl(mac.tokens.clone())));
+            }
+            Item::Mod(module) if module.content.is_none() => {
+                self.errors.add(&module.ident, "the tools do not read the file of a module inside a function", "move the `mod` item out");
+            }
             _ => {}
         }
         visit::visit_item(self, item);
     }
 
     fn visit_macro(&mut self, call: &'ast Macro) {
-        self.plain.calls.push(call.path.clone());
+        self.plain.calls.push((call.path.clone(), last_name(&call.path) == "include" || has_impl(call.tokens.clone())));
     }
 
     fn visit_attribute(&mut self, attr: &'ast Attribute) {

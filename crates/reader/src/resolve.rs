@@ -267,7 +267,7 @@ impl World<'_> {
     }
 
     /// Whether `viewer` sees what `module` declares with this visibility.
-    fn is_visible(&self, visibility: &Visibility, module: usize, viewer: usize) -> bool {
+    pub fn is_visible(&self, visibility: &Visibility, module: usize, viewer: usize) -> bool {
         let outward = self.ancestors(module);
         let scope = match visibility {
             Visibility::Public(_) => None,

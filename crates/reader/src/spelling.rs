@@ -4,9 +4,10 @@
 //! pattern `limit` binds nothing.
 
 use crate::ascriptions;
+use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{last_name, name_of, owner};
-use crate::types::Scope;
+use crate::names::{everything, last_name, name_of, owner};
+use crate::types::{Scope, arguments};
 use crate::view::Definition;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::Sort;
@@ -28,11 +29,16 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
         _ => {}
     }
     let mentions = &entry.mentions;
-    for name in &mentions.refutable_bindings {
-        let is_constant = match world.resolve(module, &name.clone().into(), Space::Value) {
+    private_fields(world, module, mentions);
+    for (name, is_refutable) in
+        mentions.refutable_bindings.iter().map(|b| (b, true)).chain(mentions.other_bindings.iter().map(|b| (b, false)))
+    {
+        let is_constant = match world.find(module, &name.unraw().to_string(), Space::Value) {
             Some(Found::Item(id)) => !matches!(world.entry(id).content, Content::Helper(_) | Content::Function | Content::Other),
             Some(Found::Standard(path)) => path.rsplit("::").next().is_some_and(|last| last.starts_with(char::is_uppercase)),
-            found => matches!(found, Some(Found::Variant(..) | Found::Foreign | Found::Associated)),
+            // It may be a function. If it is a constant, rustc accepts the pattern only where it may fail.
+            Some(Found::Foreign) => is_refutable,
+            found => matches!(found, Some(Found::Variant(..) | Found::Associated)),
         };
         if is_constant {
             let message = format!("`{name}` is also an item in scope, so this pattern may compare instead of binding");
@@ -40,6 +46,7 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
         }
     }
     mentions.constructors.iter().for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
+    mentions.complete_patterns.iter().for_each(|(path, count)| has_all_fields(world, module, path, *count));
     for path in mentions.types.iter().filter(|path| !is_parameter(mentions, path)) {
         ascriptions::check(world, module, path);
     }
@@ -57,6 +64,46 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
         {
             let message = format!("`{}` would receive the mutable reference to the state", last_name(path));
             world.report(module, path, message, "pass `&*p`, or declare the parameter as a shared reference");
+        }
+    }
+}
+
+/// Reports a pattern without `..` that leaves out fields.
+fn has_all_fields(world: &World<'_>, module: usize, path: &Path, count: usize) {
+    let (id, variant) = match world.resolve(module, path, Space::Type) {
+        Some(Found::Item(id)) => (id, 0),
+        Some(Found::Variant(id, k)) => (id, k),
+        _ => return,
+    };
+    if let Content::Type(item) = &world.entry(id).content
+        && item.shape().and_then(|shape| shape.variants.get(variant)).is_some_and(|variant| count < variant.fields.len())
+    {
+        world.report(module, path, format!("this pattern leaves out fields of `{}`", last_name(path)), "write them, or `..` for the rest");
+    }
+}
+
+/// Reports the fields that are private in every value type that has them, and tuple structs with a private field.
+fn private_fields(world: &World<'_>, module: usize, mentions: &Mentions) {
+    const HELP: &str = "write `pub` on the field";
+    let fields_of = |id: Id| match &world.entry(id).content {
+        Content::Type(item) if item.shape().is_some() => {
+            item.fields.iter().map(|(name, visibility)| (name.clone(), world.is_visible(visibility, id.0, module))).collect()
+        }
+        _ => vec![],
+    };
+    let mut is_visible: BTreeMap<String, bool> = BTreeMap::new();
+    if !mentions.fields.is_empty() {
+        everything(world).flat_map(fields_of).for_each(|(name, visible)| *is_visible.entry(name).or_default() |= visible);
+    }
+    // `Faults` has a field as well.
+    for field in mentions.fields.iter().filter(|field| is_visible.get(&field.unraw().to_string()) == Some(&false) && *field != "at_most") {
+        world.report(module, field, format!("the field `{field}` is private here"), HELP);
+    }
+    for (path, _) in mentions.constructors.iter().filter(|(_, meaning)| matches!(meaning, Constructor::Struct(_))) {
+        if let Some(Found::Item(id)) = world.resolve(module, path, Space::Value)
+            && fields_of(id).iter().any(|(_, is_visible)| !is_visible)
+        {
+            world.report(module, path, format!("a field of `{}` is private here", last_name(path)), HELP);
         }
     }
 }
@@ -93,6 +140,16 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
             (found, None) => found.is_none() && world.resolve(module, path, Space::Type).is_none(),
         },
         Constructor::Variant(of, _) if of == "Progress" || of == "Faults" => {
+            let variants: &[&str] =
+                if of == "Progress" { &["GoAhead", "Deadline", "Sync", "Block"] } else { &["Benign", "Value", "Byzantine"] };
+            if !variants.contains(&name.as_str()) {
+                world.report(
+                    module,
+                    path,
+                    format!("`{of}` has no variant `{name}`"),
+                    meant(&name, variants, "write one of the language's"),
+                );
+            }
             return owner(path).iter().for_each(|owner| of_language(world, module, owner, Space::Type));
         }
         Constructor::Variant(of, _) | Constructor::Struct(of) => match declaration(world, module, path, meaning) {
@@ -123,7 +180,7 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let mut known = BTreeMap::new();
     let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
     sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
-    let is_other = |name: &str, id: Id| known.get(name).is_some_and(|sort| !world.is_instance(id, sort));
+    let is_other = |name: &str, id: Id| known.get(name).is_some_and(|sort| world.arguments_of(id, sort).is_none());
     let report = |module: usize, path: &Path, name: &str| {
         let message = format!("this is not the `{name}` of the algorithm's state, messages, input or parameters");
         world.report(module, path, message, "give each type its own name, and use a generic type with one list of arguments only");
@@ -142,8 +199,20 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
             _ => Some(path.clone()),
         });
         for path in mentions.types.iter().cloned().chain(of_constructors).filter(|path| !is_parameter(mentions, path)) {
-            // A type with `_` or a type parameter has no sort here, and inference decides its arguments.
-            let Some(sort) = world.quietly(|| world.named(&path, &Scope { module, ..Scope::default() })) else { continue };
+            let scope = Scope { module, ..Scope::default() };
+            let Some(sort) = world.quietly(|| world.named(&path, &scope)) else {
+                // A type with `_` or a type parameter has no sort here. Its other arguments must be those that the algorithm has.
+                if let Some(Found::Item(id)) = world.resolve(module, &path, Space::Type)
+                    && let Some(given) = known.get(name_of(world, id).as_str()).and_then(|sort| world.arguments_of(id, sort))
+                    && arguments(&path)
+                        .into_iter()
+                        .zip(given)
+                        .any(|(ty, given)| world.quietly(|| world.sort(ty, &scope)).is_some_and(|s| s != given))
+                {
+                    report(module, &path, &name_of(world, id));
+                }
+                continue;
+            };
             let mut written = BTreeMap::new();
             named(&sort, &mut written);
             let spelled = last_name(&path);
@@ -165,7 +234,7 @@ fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
         let (item, state) = match &entry.content {
             Content::Spec(spec) => (&spec.item, Some(&*spec.item.self_ty)),
             Content::Methods(methods) => (&methods.item, Some(&*methods.item.self_ty)),
-            Content::Round(round) => (&round.item, crate::types::arguments(&round.path).first().copied()),
+            Content::Round(round) => (&round.item, arguments(&round.path).first().copied()),
             _ => continue,
         };
         let Some(view) = state.and_then(|state| definition.view(id.0, &item.generics, state, true)) else { continue };

@@ -244,9 +244,9 @@ impl World<'_> {
     fn instance(&self, id: Id, path: &Path, scope: &Scope) -> Option<Sort> {
         let given = self.given(id, path, scope)?;
         let entry = self.entry(id);
-        let inner = inner(id.0, generics(&entry.content)?, given, &scope.bounds);
+        let inner = inner(id.0, generics(&entry.content)?, given.clone(), &scope.bounds);
         let sort = self.within(id, path, scope, || self.of_item(id, &name_of(self, id), inner, path, scope))?;
-        self.instances.borrow_mut().entry(id).or_default().insert(sort.clone());
+        self.instances.borrow_mut().entry(id).or_default().insert(sort.clone(), given);
         Some(sort)
     }
 

@@ -6,7 +6,7 @@
 use crate::items::Content;
 use crate::names::{helper, last, path_of};
 use crate::types::{Scope, arguments};
-use crate::world::{Found, Id, World};
+use crate::world::{Found, Id, Space, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::typing::Bounds;
@@ -71,6 +71,11 @@ impl Definition<'_, '_> {
             let name = param.ident.unraw().to_string();
             if concrete {
                 let value = written.iter().position(|w| *w == name).and_then(|k| self.args.get(k));
+                if value.is_none() && self.world.find(module, &name, Space::Type).is_some() {
+                    let message = format!("the type parameter `{name}` is no argument of the state, and hides another `{name}`");
+                    self.world.report(module, param, message, "give it another name");
+                    return None;
+                }
                 scope.generics.extend(value.map(|sort| (name, sort.clone())));
             } else {
                 scope.bounds.insert(name.clone(), promised(&bounds(generics, param)));

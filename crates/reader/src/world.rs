@@ -9,7 +9,7 @@ use heardof_syntax::Errors;
 use proc_macro2::{Ident, Span};
 use quote::ToTokens;
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -128,6 +128,9 @@ pub enum Found {
     Foreign,
 }
 
+/// The sorts of a struct or an enum, each with its type arguments.
+type Instances = BTreeMap<Sort, Vec<Sort>>;
+
 /// Everything that was read.
 pub struct World<'l> {
     pub(crate) load: Load<'l>,
@@ -139,7 +142,7 @@ pub struct World<'l> {
     /// The imports resolved so far.
     pub(crate) resolved: RefCell<resolve::Cache>,
     /// The sorts that each struct and enum has been used with.
-    pub(crate) instances: RefCell<BTreeMap<Id, BTreeSet<Sort>>>,
+    pub(crate) instances: RefCell<BTreeMap<Id, Instances>>,
     /// The types that are being read: one that contains itself ends here.
     pub(crate) inside: RefCell<Vec<(usize, usize)>>,
     /// How many structs, enums and aliases have been entered for the outermost of them.
@@ -250,9 +253,9 @@ impl<'l> World<'l> {
         self.module(module).file != LANGUAGE
     }
 
-    /// Whether a type that was read has this sort and is this item.
-    pub fn is_instance(&self, id: Id, sort: &Sort) -> bool {
-        self.instances.borrow().get(&id).is_some_and(|sorts| sorts.contains(sort))
+    /// The type arguments with which a struct or an enum has been found to have this sort.
+    pub fn arguments_of(&self, id: Id, sort: &Sort) -> Option<Vec<Sort>> {
+        self.instances.borrow().get(&id)?.get(sort).cloned()
     }
 
     /// How many errors there are so far.

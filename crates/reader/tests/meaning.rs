@@ -86,6 +86,8 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("YES_NO use yes::*; fn f() -> bool { false }", "p.bad = f();", "f()", "the tools cannot read `f`"),
     ("mod m { use heardof::prelude::*; #[pure] fn f() -> bool { true } }", "p.bad = m::f();", "m::f", "`f` is private"),
     ("mod m { mod n { YES } }", "p.bad = m::n::f();", "m::n::f", "is private"),
+    ("mod m { #[derive(super::Data)] pub struct X { hidden: bool } } #[pure] fn f(x: &m::X) -> bool { x.hidden }", "", "hidden }", "is private"),
+    ("mod m { use super::*; #[derive(Data)] pub struct Flag(bool); }", "let x = m::Flag(true);", "m::Flag", "is private"),
     ("mod m { YES } mod m { NO }", "", "m {", "`m` appears twice"),
     ("mod m { YES }", "p.bad = ::m::f();", "::m::f", "there is no function `f`"),
     ("use other::prelude::*;", "", "prelude", "from another crate"),
@@ -99,6 +101,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("const yes: bool = true;", "p.bad = match p.bad { yes => false, _ => true };", "yes =>", "may compare"),
     ("static yes: bool = true;", "if let Some(yes) = p.o { p.bad = true; }", "yes)", "may compare"),
     ("mod m { pub const yes: bool = true; } use m::*;", "if let Some(yes) = p.o { p.bad = true; }", "yes)", "may compare"),
+    ("const yes: bool = true;", "let yes = false;", "yes = f", "may compare"),
     ("use K::Low as low;", "p.bad = match p.k { low => false, _ => true };", "low =>", "may compare"),
     ("const None: Option<bool> = Option::Some(true);", "", "None }", "not what its spelling says"),
     ("fn Some(_: bool) -> Option<bool> { None }", "p.o = Some(true);", "Some(true)", "not what its spelling says"),
@@ -113,6 +116,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("fn main() { impl W { fn cloned(&self) -> W { W { a: false } } } }", "p.w = p.w.cloned();", "cloned(&self)", "rustc may take it"),
     ("trait T: Sized { fn is_some(self) -> bool { true } } impl T for Option<bool> {}", "p.bad = p.o.is_some();", "is_some(self", "rustc may take it"),
     ("impl AsRef<W> for W { fn as_ref(&self) -> &W { &W { a: false } } }", "p.bad = p.w.as_ref().a;", "as_ref(&self", "rustc may take it"),
+    ("struct X; trait T: Sized { fn is_some(self) -> bool { true } } impl<X> T for X {}", "p.bad = p.o.is_some();", "is_some(self", "rustc may take it"),
     ("impl Ord for K {}", "", "Ord", "implemented twice"),
     ("use std::cmp::PartialEq as Same; type V = W; impl Same<&V> for V {}", "", "Same<", "implemented twice"),
     ("impl Value for W {}", "", "Value", "implemented twice"),
@@ -123,6 +127,9 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     // Macros and attributes.
     ("more!();", "", "more!", "the items that `more!` writes"),
     ("mod m { include!(\"more.rs\"); }", "", "include!", "the items that `include!` writes"),
+    ("fn main() { include!(\"more.rs\"); }", "", "include!", "the items that `include!` writes"),
+    ("fn main() { other::same! { impl W {} } }", "", "other::same", "the items that `same!` writes"),
+    ("fn main() { #[path = \"more.rs\"] mod more; }", "", "more;", "inside a function"),
     ("impl W { more!(); }", "", "more!", "the items that `more!` writes"),
     ("macro_rules! more { () => { impl W {} } } fn main() { more!(); }", "", "more!()", "the items that `more!` writes"),
     ("macro_rules! cli { ($t:ty) => {} } cli!(P);", "", "cli!(P)", "the items that `cli!` writes"),
@@ -137,9 +144,18 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("trait T { #[heardof::property] fn f() -> bool { false } }", "", "#[heardof::property]", "is not a mark here"),
     ("impl P { #[cfg_attr(all(), property)] fn f() -> bool { false } }", "", "#[cfg_attr", "is not a mark here"),
     ("impl P { #[cfg_attr(unix, property)] fn f() -> bool { false } }", "", "#[cfg_attr", "only a build"),
+    ("#[spec] impl W { #[property] fn f(s: &System<Self>) -> bool { false } }", "", "W {", "but no `#[process]`"),
     ("const _: () = { #[spec] impl P {} };", "", "#[spec]", "only on an item of a module"),
     ("impl P { standard!(agreement(o)); }", "", "standard!", "`standard!`"),
     ("#[problem] trait Q: Process { more!(); }", "", "more!", "cannot read this member"),
+    // What rustc refuses.
+    ("#[derive(Data)] enum X { A, B, A }", "", "A }", "`A` appears twice"),
+    ("#[derive(Data)] struct X { a: u8, r#a: u8 }", "", "r#a", "appears twice"),
+    ("#[pure] fn f(a: u8, a: u8) {}", "", "a: u8)", "`a` is bound twice"),
+    ("", "let (v, v) = (true, false);", "(v, v)", "`v` is bound twice"),
+    ("", "let W {} = &p.w;", "W {}", "leaves out fields"),
+    ("", "let k = Progress::Nothing;", "Progress::Nothing", "has no variant"),
+    ("", "let x\u{c5} = false; let x\u{212b} = true; p.bad = x\u{c5};", "x\u{212b}", "U+212B"),
     // Aliases.
     ("type T = (T, u8);", "let k: T = 1;", "T = 1", "contains itself"),
     ("type T = u128;", "let k: T = 1;", "T = 1", "`u128` is not a number type"),
@@ -190,6 +206,9 @@ fn nothing_is_dropped() {
     let base = text("type Cycle = Cycle; mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, Low } pub struct A; }", "");
     algorithm(&[("a.rs", &base)]);
     assert_none(EDITS.iter().map(|(from, to, place, message)| not_refused(&[("a.rs", &base.replacen(from, to, 1))], place, message)));
+    let generic = text("#[derive(Data)] pub struct Two<S, T>(S, T);", "BODY").replace("o: Option<bool>", "o: Option<Two<u64, bool>>");
+    let others = ["let k: Two<u8, bool> = Two(1, true);", "let k: Two<u8, _> = Two(1, true);", "let k = Two::<u8, _>(1, true);"];
+    assert_none(others.map(|body| not_refused(&[("a.rs", &generic.replace("BODY", body))], "Two", "this is not the `Two`")));
     let two_rounds = base.replace("(A, B)", "(A, m::A)").replace("for B", "for m::A");
     assert_none([not_refused(&[("a.rs", &two_rounds)], "silent", "two different rounds are called `A`")]);
 }

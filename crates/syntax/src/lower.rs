@@ -235,6 +235,9 @@ impl<'a> Lower<'a> {
                 }
                 FnArg::Typed(typed) => (self.parameter_name(&typed.pat), self.parameter_kind(&typed.pat, &typed.ty)),
             };
+            if name != "_" && names.contains(&name) {
+                self.errors.add(input, format!("`{name}` is bound twice"), "give one of the two another name");
+            }
             self.scope.push((name.clone(), variable));
             names.push(name);
         }

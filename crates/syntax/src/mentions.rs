@@ -20,8 +20,14 @@ pub use crate::lower::names::Constructor;
 pub struct Mentions {
     /// The variables that `match` arms and `if let` bind. A constant of that name would turn the binding into a comparison.
     pub refutable_bindings: Vec<Ident>,
+    /// The other variables: parameters, and those of `let` and closures.
+    pub other_bindings: Vec<Ident>,
+    /// The named fields that are read, assigned, initialised or matched.
+    pub fields: Vec<Ident>,
     /// Paths of structs and variants, in expressions and patterns.
     pub constructors: Vec<(Path, Constructor)>,
+    /// Patterns of structs and variants without `..`, with the number of their fields.
+    pub complete_patterns: Vec<(Path, usize)>,
     /// The paths of all written types, including those inside other types.
     pub types: Vec<Path>,
     /// Those of `types` that are on a closure parameter, where the IR keeps their spelling.
@@ -109,7 +115,7 @@ impl Collector<'_> {
             if let Pat::Ident(name) = &*typed.pat {
                 self.parameters.push((name.ident.unraw(), matches!(&*typed.ty, Type::Reference(r) if r.mutability.is_some())));
             }
-            self.visit_type(&typed.ty);
+            self.visit_pat_type(typed);
         }
         self.visit_return_type(&sig.output);
         self.visit_block(body);
@@ -127,6 +133,11 @@ impl Collector<'_> {
 
     fn constructor(&mut self, path: &Path) {
         self.found.constructors.push((path.clone(), constructor(path)));
+    }
+
+    fn pattern(&mut self, path: &Path, all_fields: Option<usize>) {
+        self.constructor(path);
+        self.found.complete_patterns.extend(all_fields.map(|count| (path.clone(), count)));
     }
 
     fn refutable(&mut self, pattern: &Pat) {
@@ -186,12 +197,22 @@ impl<'ast> Visit<'ast> for Collector<'_> {
         match pattern {
             Pat::Ident(name) if name.ident.unraw() == "None" => self.constructor(&name.ident.clone().into()),
             Pat::Ident(name) if self.is_refutable => self.found.refutable_bindings.push(name.ident.clone()),
-            Pat::Path(pattern) => self.constructor(&pattern.path),
-            Pat::TupleStruct(pattern) => self.constructor(&pattern.path),
-            Pat::Struct(pattern) => self.constructor(&pattern.path),
+            Pat::Ident(name) => self.found.other_bindings.push(name.ident.clone()),
+            Pat::Path(pattern) => self.pattern(&pattern.path, Some(0)),
+            Pat::TupleStruct(pattern) => {
+                let has_rest = pattern.elems.iter().any(|field| matches!(field, Pat::Rest(_)));
+                self.pattern(&pattern.path, (!has_rest).then_some(pattern.elems.len()));
+            }
+            Pat::Struct(pattern) => self.pattern(&pattern.path, pattern.rest.is_none().then_some(pattern.fields.len())),
             _ => {}
         }
         visit::visit_pat(self, pattern);
+    }
+
+    fn visit_member(&mut self, member: &'ast syn::Member) {
+        if let syn::Member::Named(name) = member {
+            self.found.fields.push(name.clone());
+        }
     }
 
     fn visit_type_path(&mut self, ty: &'ast syn::TypePath) {

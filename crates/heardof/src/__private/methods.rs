@@ -1,10 +1,10 @@
-//! What the derives use to make rustc reject a value type that gives `min`, `max` or `*` a meaning of its own.
+//! What the derives use to make rustc reject a value type that gives `min`, `max`, `borrow` or `*` a meaning of its own.
 
 use std::ops::Deref;
 
-/// A method of `Ord`, and the function that the same name resolves to on the type.
+/// A method of the standard library, and the function that the same name resolves to on the type.
 ///
-/// `(&&resolved).verdict()` finds the first of [`Standard`], [`Binary`] and [`Unrelated`] that applies.
+/// `(&&resolved).verdict()` finds the first of [`Standard`], [`Unary`] or [`Binary`], and [`Unrelated`] that applies.
 pub struct Resolved<Ours, Written>(pub Ours, pub Written);
 
 /// The result that the derives do not accept. Its name is the message.
@@ -25,6 +25,18 @@ pub trait Binary<A, B> {
     }
 }
 impl<A, B, R, Ours, Written: Fn(A, B) -> R> Binary<A, B> for &&Resolved<Ours, Written> {}
+
+/// The result for an inherent `borrow(&self)`, which the text would erase.
+pub struct RenameTheInherentMethodBorrow;
+
+/// The type has one with one parameter, which `a.borrow()` could call.
+pub trait Unary<A> {
+    /// Not accepted.
+    fn verdict(&self) -> RenameTheInherentMethodBorrow {
+        RenameTheInherentMethodBorrow
+    }
+}
+impl<A, R, Ours, Written: Fn(A) -> R> Unary<A> for &&Resolved<Ours, Written> {}
 
 /// The type has one with another number of parameters.
 pub trait Unrelated {

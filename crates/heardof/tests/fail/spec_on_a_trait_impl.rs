@@ -4,10 +4,9 @@ mod base;
 use base::*;
 
 #[spec]
-impl Iterator for X {
-    type Item = u64;
-    fn next(&mut self) -> Option<u64> {
-        None
+impl AsRef<u64> for X {
+    fn as_ref(&self) -> &u64 {
+        &self.x
     }
 }
 

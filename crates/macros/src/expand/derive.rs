@@ -157,15 +157,20 @@ pub fn standard(shape: &Shape) -> TokenStream {
         quote!({ #tag #(#hash(#names, __state);)* })
     });
     let debug = shape.arms(|_, v, names| debug(v, names));
-    // The text erases `clone`, so the type must not give it a meaning of its own.
+    // The text erases `clone` and `borrow`, so the type must not give them a meaning of its own.
     let at = Span::call_site().located_at(shape.ident.span());
     let no_own_clone = quote_spanned!(at=> ::heardof::__private::same(<Self as #std::clone::Clone>::clone, Self::clone););
+    let no_own_borrow = quote_spanned!(at=> {
+        #[allow(unused_imports)]
+        use {::heardof::__private::methods::{Standard as _, Unary as _, Unrelated as _}, #std::borrow::Borrow as _};
+        let () = (&&::heardof::__private::methods::Resolved(<Self as #std::borrow::Borrow<Self>>::borrow, Self::borrow)).verdict();
+    });
     // It also erases `*`. A wrapper of one value may dereference to it: they compare alike.
     let is_wrapper = !shape.is_enum && shape.variants.iter().all(|v| v.fields.len() == 1);
     let no_deref = (!is_wrapper).then(|| quote_spanned!(at=> <Self as ::heardof::__private::methods::MustNotImplementDeref<_>>::check();));
     let implement = |name: TokenStream, body: TokenStream| shape.implement(&name, &body, vec![]);
     let mut out: TokenStream = [
-        implement(quote!(#std::clone::Clone), quote!(fn clone(&self) -> Self { #no_own_clone #no_deref #clone })),
+        implement(quote!(#std::clone::Clone), quote!(fn clone(&self) -> Self { #no_own_clone #no_own_borrow #no_deref #clone })),
         implement(quote!(#std::cmp::PartialEq), quote!(fn eq(&self, other: &Self) -> bool { #eq })),
         implement(quote!(#std::cmp::Eq), quote!()),
         implement(quote!(#std::hash::Hash), quote!(fn hash<__H: #std::hash::Hasher>(&self, __state: &mut __H) { #hash })),
@@ -181,7 +186,7 @@ pub fn standard(shape: &Shape) -> TokenStream {
 /// Constants with the names of the other erased methods. An inherent method of that name is then a duplicate definition.
 fn reserved(shape: &Shape) -> TokenStream {
     let at = Span::call_site().located_at(shape.ident.span());
-    let names = ERASED.iter().filter(|name| **name != "clone").map(|name| Ident::new(name, at));
+    let names = ERASED.iter().filter(|name| !["clone", "borrow"].contains(name)).map(|name| Ident::new(name, at));
     let (ident, (generics, types, bounds)) = (&shape.ident, shape.generics.split_for_impl());
     quote_spanned! {at=>
         #[allow(dead_code, non_upper_case_globals)]

@@ -1,13 +1,13 @@
 //! Statements that have no effect, and that rustc rejects if a name does not mean what the text assumes. The error is at the name.
 
 use heardof_syntax::Errors;
-use heardof_syntax::lower::Lowered;
+use heardof_syntax::lower::{Lowered, builtins};
 use heardof_syntax::mentions::{Constructor, Mentions, Owner};
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
-use syn::{Path, PathArguments};
+use syn::{ImplItem, ItemImpl, Path, PathArguments};
 
 /// An item with the checks for the functions of `item`. It is empty if there are errors, so that one mistake shows once.
 pub fn checks<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>, errors: &Errors) -> TokenStream {
@@ -22,6 +22,21 @@ pub fn checks<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>,
     let checks = bindings.chain(constructors).chain(mentions.built_in_types().map(built_in_type));
     let checks: Vec<TokenStream> = checks.filter(|check| seen.insert(check.to_string())).collect();
     if checks.is_empty() { TokenStream::new() } else { quote!(const _: () = { #(#checks;)* };) }
+}
+
+/// Checks that the methods which a specification calls, and which are neither built in nor its own, are those of its only problem.
+pub fn methods_are_of_problem<'a>(problem: &Path, item: &ItemImpl, texts: impl IntoIterator<Item = &'a Lowered>) -> TokenStream {
+    let is_own = |name: &Ident| item.items.iter().any(|member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == name.unraw()));
+    let is_built_in = |name: &str| builtins::method(name).is_some() || builtins::ERASED.contains(&name);
+    let mut seen = BTreeSet::new();
+    let methods = Mentions::of(Owner::Impl(item), texts).methods.into_iter().map(|(name, _)| name);
+    let methods = methods.filter(|name| !is_own(name) && !is_built_in(&name.unraw().to_string()) && seen.insert(name.to_string()));
+    methods.map(|name| is_of_problem(problem, &name)).collect()
+}
+
+/// Checks that the state has no inherent function that hides this function of a problem.
+pub fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
+    quote_spanned!(name.span()=> ::heardof::__private::same(<Self as #problem>::#name, Self::#name);)
 }
 
 fn constructor(path: &Path, meaning: &Constructor) -> Option<TokenStream> {
@@ -52,8 +67,9 @@ fn built_in_type(written: &Ident) -> TokenStream {
 }
 
 fn same_type(ours: &TokenStream, written: &dyn ToTokens, at: Span) -> TokenStream {
-    let marker = quote_spanned!(Span::call_site().located_at(at)=> ::heardof::__private::std::marker::PhantomData);
-    quote!(let _: #marker<#ours> = #marker::<#written>)
+    let at = Span::call_site().located_at(at);
+    let marker = quote_spanned!(at=> ::heardof::__private::std::marker::PhantomData);
+    quote_spanned!(at=> let _: #marker<#ours> = #marker::<#written>)
 }
 
 /// A statement that has no effect and is an error of rustc, at the call, if `path` is a function of the user with the same name as one

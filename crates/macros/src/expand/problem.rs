@@ -32,7 +32,8 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 ::heardof::__private::std::vec![#(#registered),*]
             }
         });
-        item.items.push(inherited(&item));
+        // Generic parameters have been reported.
+        item.items.extend(item.generics.params.is_empty().then(|| inherited(&item)));
         let marker = problem_marker(&ident.into()).to_token_stream();
         let (visibility, about) = (&item.vis, format!("Stands for the problem `{name}` in `MethodsOf`."));
         Ok(quote! {

@@ -7,6 +7,7 @@ use heardof_syntax::lower::hidden_name;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
+use syn::ImplItem;
 use syn::ext::IdentExt;
 
 /// The expansion.
@@ -27,10 +28,9 @@ fn of_helper(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream
     let doc = format!("The text of `{name}`.");
     quote! {
         #item
-        #checks
         #[doc = #doc]
         #[doc(hidden)]
-        pub fn #hidden() -> ::heardof::__private::Source { #source }
+        pub fn #hidden() -> ::heardof::__private::Source { #checks #source }
     }
 }
 
@@ -40,12 +40,15 @@ fn of_methods(Methods { item, problem, functions }: &Methods, errors: &Errors) -
     let ty = &item.self_ty;
     let checks = names::checks(Owner::Impl(item), functions, errors);
     let source = source(functions, errors);
+    let called = functions.iter().filter(|_| errors.is_empty()).flat_map(|f| &f.calls);
+    let own = item.items.iter().filter_map(|member| if let ImplItem::Fn(f) = member { Some(&f.sig.ident) } else { None });
+    let of_problem = own.filter(|name| called.clone().any(|call| name.unraw() == call)).map(|name| names::is_of_problem(problem, name));
     quote! {
         #item
         #checks
         #[automatically_derived]
         impl #generics ::heardof::__private::MethodsOf<#marker> for #ty #bounds {
-            fn source() -> ::heardof::__private::Source { #source }
+            fn source() -> ::heardof::__private::Source { #(#of_problem)* #source }
         }
     }
 }

@@ -5,11 +5,27 @@ use super::{Lower, Variable};
 use crate::errors::NATIVE;
 use crate::sexp::{named, plain};
 use quote::ToTokens;
+use std::collections::BTreeSet;
 use syn::{Lit, Pat, PatIdent, PatStruct, PatTupleStruct, Path, QSelf};
 
 impl Lower<'_> {
     /// A pattern; what it binds enters the scope.
     pub(super) fn pattern(&mut self, pat: &Pat) -> String {
+        let start = self.scope.len();
+        let text = self.pattern_by_kind(pat);
+        let mut seen = BTreeSet::new();
+        let mut bound = self.scope.split_off(start);
+        if let Some((name, _)) = bound.iter().find(|(name, _)| !seen.insert(name.clone())).filter(|_| !matches!(pat, Pat::Or(_))) {
+            self.errors.add(pat, format!("`{name}` is bound twice"), "give one of the two another name");
+        }
+        // Alternatives bind the same names.
+        seen.clear();
+        bound.retain(|(name, _)| seen.insert(name.clone()));
+        self.scope.extend(bound);
+        text
+    }
+
+    fn pattern_by_kind(&mut self, pat: &Pat) -> String {
         match pat {
             Pat::Wild(_) => "_".to_string(),
             Pat::Paren(p) => self.pattern(&p.pat),

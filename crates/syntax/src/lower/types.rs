@@ -126,7 +126,7 @@ impl Lower<'_> {
 }
 
 /// A type that rustc knows and the text does not. It is no name, so that nothing resolves it.
-pub const UNKNOWN: &str = "a type argument or suffix";
+pub const UNKNOWN: &str = "a type argument or suffix or path";
 
 /// The inside of a tuple type with these parts.
 pub fn tuple_of(parts: &[String]) -> String {
