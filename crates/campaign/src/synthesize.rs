@@ -202,8 +202,14 @@ impl Generator {
     fn state_type(&mut self) -> Option<Symbol> {
         let name = self.source.declare(STATE_NAME, Kind::State);
         let count = 1 + self.dice.below(if self.profile == Profile::Broad { 3 } else { 2 });
+        // The reader knows only the data types that occur in a state, a message, an input or the parameters.
+        let mut types: Vec<Ty> = self.palette.iter().filter(|ty| matches!(ty, Ty::Data(_))).cloned().collect();
+        types.dedup();
+        while types.len() < count {
+            types.push(self.data_type());
+        }
         let mut fields: Vec<_> =
-            ["a", "b", "c"][..count].iter().map(|name| (self.source.declare(*name, Kind::Field), self.data_type())).collect();
+            types.into_iter().zip(["a", "b", "c"]).map(|(ty, name)| (self.source.declare(name, Kind::Field), ty)).collect();
         let flag = (self.profile == Profile::Checkable).then(|| self.source.declare("seen", Kind::Field));
         fields.extend(flag.map(|flag| (flag, Ty::Bool)));
         let attribute = |name: &str, ty: &Ty| if *ty == Ty::Unit { vec![] } else { code!["#[", name, "(", ty, ")]\n"] };

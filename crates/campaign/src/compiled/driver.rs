@@ -50,13 +50,37 @@ fn compare(text: &str, constructor: Constructor) -> Outcome {
         Ok(native) => native,
         Err(error) => return Outcome::Disagree(Disagreement::Description, format!("the macros give no description: {error}")),
     };
-    if *native.algorithm() != algorithm {
-        return Outcome::Disagree(Disagreement::Description, first_difference(native.algorithm(), &algorithm));
+    // The macros cannot resolve the names in a written type, and the reader can. So the descriptions may differ in those types, and then
+    // each has to behave like the compiled code.
+    let described = native.algorithm();
+    let [macros, reader] = [described, &algorithm].map(without_written_types);
+    if macros != reader {
+        return Outcome::Disagree(Disagreement::Description, first_difference(&macros, &reader));
     }
-    match Program::new(&algorithm) {
+    let evaluate = |algorithm: &Algorithm| match Program::new(algorithm) {
         Ok(program) => probe::compare(&*native, &program),
         Err(error) => Outcome::Disagree(Disagreement::Result, format!("the evaluator refuses the algorithm: {error}")),
+    };
+    let outcome = evaluate(&algorithm);
+    if matches!(outcome, Outcome::Agree { .. })
+        && *described != algorithm
+        && let Outcome::Disagree(_, details) = evaluate(described)
+    {
+        return Outcome::Disagree(Disagreement::Description, format!("with the macros' description, {details}"));
     }
+    outcome
+}
+
+fn without_written_types(algorithm: &Algorithm) -> Algorithm {
+    let mut algorithm = algorithm.clone();
+    for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
+        body.walk_mut(&mut |expression| {
+            if !std::ptr::eq(expression.unascribed(), expression) {
+                *expression = expression.unascribed().clone();
+            }
+        });
+    }
+    algorithm
 }
 
 fn first_difference(macros: &Algorithm, reader: &Algorithm) -> String {
