@@ -152,6 +152,10 @@ impl Report {
                 println!("{name}: only the reader refuses: {error}");
                 self.count("refused by the reader alone", 1);
             }
+            Outcome::MacrosRefuse(error) => {
+                println!("{name}: only the macros' description is refused: {error}");
+                self.count("refused by `describe` alone", 1);
+            }
             Outcome::Disagree(kind, details) => return self.disagreement(name, &kind.to_string(), details).then_some(*kind),
         }
         None

@@ -49,6 +49,8 @@ pub enum Outcome {
     BothRefuse(String),
     /// rustc accepts the source and the reader refuses it with this error. No wrong verdict can follow.
     ReaderRefuses(String),
+    /// rustc and the reader accept the source, and `describe` refuses it with this error. No wrong verdict can follow.
+    MacrosRefuse(String),
     /// A defect, with its details.
     Disagree(Disagreement, String),
 }

@@ -3,7 +3,7 @@
 use super::{Disagreement, Outcome, probe};
 use crate::reading::read;
 use heardof_core::describe::DescribeError;
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::{Algorithm, ExprNode};
 use heardof_core::{Described, Machine, Native, Program};
 use std::any::TypeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -48,7 +48,7 @@ fn compare(text: &str, constructor: Constructor) -> Outcome {
     };
     let native = match constructor() {
         Ok(native) => native,
-        Err(error) => return Outcome::Disagree(Disagreement::Description, format!("the macros give no description: {error}")),
+        Err(error) => return Outcome::MacrosRefuse(error.to_string()),
     };
     // The macros cannot resolve the names in a written type, and the reader can. So the descriptions may differ in those types, and then
     // each has to behave like the compiled code.
@@ -77,6 +77,10 @@ fn without_written_types(algorithm: &Algorithm) -> Algorithm {
         body.walk_mut(&mut |expression| {
             if !std::ptr::eq(expression.unascribed(), expression) {
                 *expression = expression.unascribed().clone();
+            }
+            // These are inferred from the written types.
+            if let ExprNode::Lambda(closure) = &mut expression.node {
+                closure.sorts.clear();
             }
         });
     }

@@ -66,6 +66,9 @@ impl Generator {
     /// A call of an operation that this seed is to use and has not used yet.
     pub(super) fn wanted_call(&mut self, scope: &Scope, goal: &Ty, inference: Inference, depth: usize) -> Option<Node> {
         let missing: Vec<Builtin> = self.wanted.difference(&self.used).copied().collect();
+        if missing.is_empty() {
+            return None;
+        }
         let instance = self.choose(scope, goal, &|operation| missing.contains(&operation))?;
         Some(self.adapted(scope, &instance, goal, inference, depth.saturating_sub(1)))
     }

@@ -22,7 +22,9 @@ impl Generator {
     pub(super) fn spec(&mut self, rounds: &[Symbol], flag: Option<Symbol>) {
         let mut functions = vec![];
         if self.parameters != Ty::Unit && self.chance(60, 30) {
-            let (list, scope) = self.signature(&[("n", Ty::USIZE), ("limits", self.parameters.clone().reference())]);
+            let (limits, mut scope) = self.signature(&[("limits", self.parameters.clone().reference())]);
+            // The macros recognize this signature by the word `usize`, so no alias may replace it.
+            let list = code![Declare(self.bind(&mut scope, "n", Ty::USIZE, Binding::Immutable)), ": usize, ", limits];
             let body = self.value(&scope, &Ty::Bool, Expected, 2);
             functions.push(self.marked(code!["resilience"], "resilient", list, body));
         }
