@@ -10,7 +10,7 @@ use heardof_core::ir::{Algorithm, Speaks};
 use heardof_core::machine::{Moment, Stuck, Subject};
 use heardof_core::mailbox::Tape;
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Machine, Mailbox, Phase, Pid, Set, Sort};
+use heardof_core::{Datum, Machine, Mailbox, Phase, Pid, Progress, Set, Sort};
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -83,7 +83,7 @@ impl Comparison<'_> {
             let (name, arguments) = (|function: &str| format!("{}::{function}", round.name), (&state, &mailbox, &at));
             self.call("init", &(&input, &at), |machine| with_coin(&at, |at| machine.init(&input, at)))?;
             self.call(&name("send"), &(&state, &at), |machine| with_coin(&at, |at| machine.send(k, &state, at)))?;
-            self.call(&name("ready"), &arguments, |machine| machine.ready(k, &state, &mailbox, &at.clone()))?;
+            self.call(&name("ready"), &arguments, |machine| machine.ready(k, &state, &mailbox, &at.clone()).map(capped))?;
             self.call(&name("update"), &arguments, |machine| with_coin(&at, |at| machine.update(k, &state, &mailbox, at)))?;
             let updates = |machine: &dyn Machine| with_all_ties(&mailbox, |mailbox| machine.update(k, &state, mailbox, &at.clone()));
             if let [Some(native), Some(evaluated)] = self.machines.map(updates)
@@ -121,6 +121,11 @@ impl Comparison<'_> {
 /// The standard library and the evaluator word an index out of bounds differently.
 fn without_message(stuck: Stuck) -> Stuck {
     if let Stuck::Panic(_) = stuck { Stuck::Panic(String::new()) } else { stuck }
+}
+
+/// The evaluator saturates the count of `Sync` just below 2^64. No system can tell counts above its largest size apart.
+fn capped(progress: Progress) -> Progress {
+    if let Progress::Sync(count) = progress { Progress::Sync(count.min(heardof_core::MAX_PROCESSES + 1)) } else { progress }
 }
 
 /// The result of a call, and whether it read the coin. The checker tries the other side only if it did.
