@@ -119,6 +119,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
             "crates/logic/src/solver/",
             "crates/certify/src/script.rs",
             "crates/campaign/src/compiled/rustc.rs",
+            "crates/canaries/src/axioms.rs",
             "crates/canaries/src/tools.rs",
             "crates/test-support/",
         ],

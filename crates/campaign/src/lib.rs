@@ -18,7 +18,6 @@ pub mod cases;
 pub mod compiled;
 pub mod dice;
 pub mod generate;
-pub mod meaning;
 mod mistake;
 mod mutate;
 pub mod oracle;

@@ -1,7 +1,7 @@
 //! What must be so whatever the text: where one of these fails, a tool is wrong.
 //!
 //! * `explored`: with and without reduction the checker finds the same, and each run that it shows is one
-//! * `meaning`: on random systems the formulas of its conditions say what the interpreter does
+//! * the cross-check: on random systems the formulas of its conditions say what the interpreter does
 //! * `proved`: what is proved holds in every exploration and of every state that satisfies the invariants, for n = 1..3; certificates are
 //!   accepted; what is refuted is a step that the interpreter takes
 //! * `simulated`: what is proved holds in simulated runs of the node

@@ -9,6 +9,7 @@
 //! ```
 
 pub mod texts;
+pub mod wrong_axioms;
 
 use heardof_algorithms::{LastVoting, OneThirdRule, UniformVoting, newcomer, published};
 use heardof_core::describe::Described;

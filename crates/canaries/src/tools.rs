@@ -8,6 +8,7 @@
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
+use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
 use heardof_check::injected_bug as check;
 use heardof_core::ir::Algorithm;
@@ -36,7 +37,9 @@ enum Injected {
 
 impl Injected {
     fn all() -> Vec<Injected> {
-        let (check, prove) = (check::Bug::ALL.iter().copied(), prove::Bug::ALL.iter().copied());
+        // `axiom-canaries` injects the wrong axioms.
+        let prove = prove::Bug::ALL.iter().copied().filter(|bug| WRONG_AXIOMS.iter().all(|(axiom, _)| axiom != bug));
+        let check = check::Bug::ALL.iter().copied();
         let bugs =
             check.map(Injected::Check).chain(prove.map(Injected::Prove)).chain(sim::Bug::ALL.iter().copied().map(Injected::Simulate));
         [Injected::Nothing].into_iter().chain(bugs).chain([Injected::Certify]).collect()

@@ -2,6 +2,7 @@
 
 use crate::args;
 use crate::check::threads;
+use crate::prove::cross_check;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
@@ -9,6 +10,7 @@ use crate::{Failure, Verdict};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::{Proof, Settings};
 use heardof_prove::requirement::{Outcome, Requirement, Status};
@@ -47,7 +49,8 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     let mut coverage = vec![];
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
-        coverage.push(algorithm.coverage(&texts, &rejected, vacuous));
+        let compare = || cross_check::run(algorithm.entry.machine.algorithm(), &algorithm.lowering, Duration::from_secs(LIMIT));
+        coverage.push(Coverage { cross_check: args.complete.then(compare), ..algorithm.coverage(&texts, &rejected, vacuous) });
     }
     let mut verdict = Verdict::of(rejected.is_empty());
     if args.complete {
@@ -146,7 +149,7 @@ impl Demanded<'_> {
         };
         let outcomes: BTreeMap<&str, Outcome> = problem.conditions.iter().map(|c| (c.name.as_str(), outcome(c))).collect();
         let judged = requirements.judge(&|condition| outcomes.get(condition).copied());
-        Coverage { name, missing, vacuous, requirements: judged, has_claim: requirements.has_claim() }
+        Coverage { name, missing, vacuous, requirements: judged, has_claim: requirements.has_claim(), cross_check: None }
     }
 }
 
@@ -158,12 +161,18 @@ struct Coverage<'a> {
     vacuous: Vec<&'a str>,
     requirements: Vec<(&'a Requirement, Status)>,
     has_claim: bool,
+    /// Only with `--complete`.
+    cross_check: Option<Result<Report, Box<Disagreement>>>,
 }
 
 impl Coverage<'_> {
     /// The verdict of `--complete`.
     fn verdict(&self) -> Verdict {
-        let complete = self.has_claim && self.missing.is_empty() && self.requirements.iter().all(|(_, status)| status.is_established());
+        let Some(Ok(compared)) = &self.cross_check else { return Verdict::Undecided };
+        let complete = compared.comparisons() > 0
+            && self.has_claim
+            && self.missing.is_empty()
+            && self.requirements.iter().all(|(_, status)| status.is_established());
         Verdict::of(self.vacuous.is_empty()).and(if complete { Verdict::Holds } else { Verdict::Undecided })
     }
 
@@ -176,11 +185,23 @@ impl Coverage<'_> {
         if !self.has_claim {
             println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
         }
+        match &self.cross_check {
+            Some(Ok(report)) => cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}")),
+            Some(Err(disagreement)) => println!("{name}: {}", cross_check::defect(disagreement)),
+            None => {}
+        }
     }
 
     fn json(&self) -> Value {
         let requirements = output::requirements(&self.requirements);
-        json!({ "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "nothing_to_prove": !self.has_claim })
+        let compared = self.cross_check.as_ref().map(|result| match result {
+            Ok(report) => cross_check::report_json(report),
+            Err(disagreement) => cross_check::disagreement_json(disagreement),
+        });
+        json!({
+            "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "nothing_to_prove": !self.has_claim,
+            "cross_check": compared,
+        })
     }
 }
 

@@ -11,6 +11,7 @@ use crate::show::{json, now, spinner};
 use crate::{Failure, Verdict};
 use heardof_check::mutants::{Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_goals, run_matrix};
 use heardof_core::ir::Algorithm;
+use heardof_prove::crosscheck::Disagreement;
 use heardof_prove::prove::Settings;
 use heardof_prove::solver::{self, Choice, SolverError};
 use outcome::Outcome;
@@ -27,6 +28,14 @@ struct Results<'a> {
     outcome: Outcome,
     /// Not all mutants, or not at the sizes that the reasons are about: a reason without a survivor is no defect.
     partial: bool,
+}
+
+impl Results<'_> {
+    /// The first mutant whose formulas fail the cross-check.
+    fn defect(&self) -> Option<(&Mutant, &Disagreement)> {
+        let mut verdicts = self.mutants.iter().zip(&self.prover.as_ref()?.mutants);
+        verdicts.find_map(|(mutant, proved)| if let Proved::Defect(disagreement) = proved { Some((mutant, &**disagreement)) } else { None })
+    }
 }
 
 /// What the prover says.
@@ -52,6 +61,9 @@ pub fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Fai
         contradictions += results.outcome.contradictions.len();
         if !args.json {
             report::print(&results);
+            if let Some((mutant, disagreement)) = results.defect() {
+                println!("{}: {}\n", mutant.id, crate::prove::cross_check::defect(disagreement));
+            }
         }
         shown.push(report::to_json(&results));
     }
@@ -121,6 +133,9 @@ fn prove(entry: &Entry, original: &Algorithm, mutants: &[Mutant], settings: &Set
 }
 
 fn of(results: &Results<'_>) -> Verdict {
+    if results.defect().is_some() {
+        return Verdict::Undecided;
+    }
     let found = &results.outcome;
     let settled = found.unexplained.is_empty() && (found.stale.is_empty() || results.partial);
     let decided = if found.undecided.is_empty() { Verdict::Holds } else { Verdict::Undecided };

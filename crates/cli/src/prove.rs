@@ -1,5 +1,6 @@
 //! `prove`: every verification condition, for all n.
 
+pub mod cross_check;
 mod explain_proof;
 mod html;
 mod infer;
@@ -15,6 +16,7 @@ use crate::show::{json, now, spinner};
 use crate::ways::Known;
 use crate::{Failure, Verdict};
 use heardof_prove::condition::Problem;
+use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::explain;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::minimal::minimise;
@@ -24,6 +26,7 @@ use heardof_prove::solver::{self, Choice};
 use html::ProofPage;
 use judgement::{Attempted, judge};
 use serde_json::{Value, json};
+use std::convert::Infallible;
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
@@ -37,16 +40,30 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     }
     let start = now();
     let (entries, known) = (entries(registry, args)?, Known::read(registry, args.ways.as_deref())?);
-    let (mut problems, mut algorithms) = (vec![], vec![]);
-    for entry in entries {
-        let Lowering { problem, requirements, .. } = lowering(entry, args)?;
-        problems.push(Problem { ways: known.of(&entry.name), ..problem });
-        algorithms.push((entry, requirements));
-    }
+    let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
     let settings = settings(args)?;
+    let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
+        Ok::<_, Infallible>(cross_check::run(entry.machine.algorithm(), lowering, args.timeout))
+    };
+    let Ok(compared) = heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
+    let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
+    let (mut problems, mut algorithms) = (vec![], vec![]);
+    for ((entry, Lowering { problem, requirements, .. }), compared) in entries.into_iter().zip(lowerings).zip(compared) {
+        match compared {
+            Ok(cross_check) => {
+                problems.push(Problem { ways: found.known.of(&entry.name), ..problem });
+                algorithms.push(Checked { entry, requirements, cross_check });
+            }
+            // Wrong formulas get neither verdicts nor certificates.
+            Err(disagreement) => {
+                found.verdict = found.verdict.and(Verdict::Undecided);
+                found.page.defect(&entry.name, &disagreement);
+                found.results.push(report_defect(entry, &problem, &disagreement, args));
+            }
+        }
+    }
     // What else is asked for takes solvers, too: then it is one algorithm after the other.
     let together = if args.asks_for_proofs() || args.vacuity { 1 } else { problems.len().max(1) };
-    let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
     for (algorithms, problems) in algorithms.chunks(together).zip(problems.chunks(together)) {
         prove_these(algorithms, problems, args, &settings, &mut found)?;
     }
@@ -119,6 +136,21 @@ fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
     Ok(lowering)
 }
 
+/// An algorithm whose formulas have passed the cross-check.
+struct Checked<'a> {
+    entry: &'a Entry,
+    requirements: Requirements,
+    cross_check: Report,
+}
+
+/// Prints a disagreement of the cross-check, and returns the algorithm's object for `--json`.
+fn report_defect(entry: &Entry, problem: &Problem, disagreement: &Disagreement, args: &args::Prove) -> Value {
+    if !args.json {
+        println!("{}\n{}\n", entry.heading(), cross_check::defect(disagreement));
+    }
+    output::defect(&entry.name, problem, disagreement)
+}
+
 /// What came of all algorithms so far.
 struct Found {
     verdict: Verdict,
@@ -129,7 +161,7 @@ struct Found {
 
 /// Proves these problems of these algorithms, and reports each as it ends.
 fn prove_these(
-    algorithms: &[(&Entry, Requirements)],
+    algorithms: &[Checked<'_>],
     problems: &[Problem],
     args: &args::Prove,
     settings: &Settings,
@@ -139,11 +171,10 @@ fn prove_these(
     let counts: Vec<AtomicUsize> = problems.iter().map(|_| AtomicUsize::new(0)).collect();
     let done = |which: usize, proof: &Proof| {
         let (k, total) = (counts[which].fetch_add(1, Ordering::Relaxed) + 1, problems[which].conditions.len());
-        bar.set_message(format!("{}: {k} of {total}, {}", algorithms[which].0.name, proof.name));
+        bar.set_message(format!("{}: {k} of {total}, {}", algorithms[which].entry.name, proof.name));
     };
     let proved = prove::prove_each(problems, settings, &done, &mut |which, proofs| {
-        let (entry, requirements) = &algorithms[which];
-        let one = bar.suspend(|| report((entry, requirements), args, &problems[which], proofs, settings, since, found));
+        let one = bar.suspend(|| report(&algorithms[which], args, &problems[which], proofs, settings, since, found));
         (since, reported) = (now(), std::mem::replace(&mut reported, Ok(())).and(one));
     });
     bar.finish_and_clear();
@@ -153,7 +184,7 @@ fn prove_these(
 
 /// What became of one algorithm, whose proofs have been searched for `since` then.
 fn report(
-    (entry, requirements): (&Entry, &Requirements),
+    Checked { entry, requirements, cross_check }: &Checked<'_>,
     args: &args::Prove,
     problem: &Problem,
     mut proofs: Vec<Proof>,
@@ -172,7 +203,7 @@ fn report(
     if let Some(folder) = &args.certificates {
         crate::certify::write(entry, folder, problem, &proofs)?;
     }
-    let judgement = judge(Attempted { entry, problem, requirements, proofs: &proofs }, args, settings)?;
+    let judgement = judge(Attempted { entry, problem, requirements, cross_check, proofs: &proofs }, args, settings)?;
     let seconds = since.elapsed().as_secs_f64();
     if !args.json {
         println!("{}", entry.heading());

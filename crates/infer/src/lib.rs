@@ -35,6 +35,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
 use heardof_prove::clock::Stopwatch;
+use heardof_prove::crosscheck;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::Proof;
 use heardof_prove::solver::{Choice, SolverError};
@@ -143,6 +144,8 @@ pub struct Inference {
     pub algorithm: Algorithm,
     /// Its conditions and requirements.
     pub lowering: Lowering,
+    /// The comparison of these conditions with the algorithm. Unless it has confirmed them, no property of `report` is proved.
+    pub cross_check: Result<crosscheck::Report, Box<crosscheck::Disagreement>>,
 }
 
 /// Why nothing was inferred.
@@ -224,17 +227,25 @@ pub fn infer_and_prove(
         let count = candidates.iter().filter(|c| c.template == k).count();
         Drawn { template: t.name, says: t.says, candidates: count }
     });
+    let machine = heardof_core::Interpreted::new(completed.algorithm.clone());
+    let cross_check = crosscheck::cross_check(&completed.lowering, &machine, &crosscheck::Options::default().timeout(timeout));
+    let objection = match &cross_check {
+        Ok(compared) => (compared.comparisons() == 0).then(|| format!("cross-check: {compared}")),
+        Err(disagreement) => Some(format!("cross-check: {disagreement}")),
+    };
+    let mut properties = completed.properties();
+    properties.iter_mut().for_each(|property| property.missing.extend(objection.clone()));
     let report = Report {
         deleted: written_invariants.iter().map(|spec| spec.name.clone()).collect(),
         drawn: drawn.collect(),
         left: search.left,
         needed: outcome.items.len(),
         invariants: outcome.invariants,
-        properties: completed.properties(),
+        properties,
         proofs: completed.proofs,
         hurried: search.late(),
     };
-    Ok(Inference { report, algorithm: completed.algorithm, lowering: completed.lowering })
+    Ok(Inference { report, algorithm: completed.algorithm, lowering: completed.lowering, cross_check })
 }
 
 /// Everything that the steps share.

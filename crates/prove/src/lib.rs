@@ -5,6 +5,7 @@
 //! | [`lower`], [`condition`], [`origin`] | the conditions of an algorithm, and where their hypotheses come from |
 //! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
 //! | [`requirement`] | the verdict on each marked function of the specification |
+//! | [`crosscheck`] | the formulas, compared with executions of the algorithm |
 //! | [`vacuity`] | whether hypotheses can be true |
 //! | [`minimal`], [`explain`], [`certificate`] | a proof cut down, in words, and as text that another program can check |
 //! | [`refutation`] | a counterexample in words |
@@ -15,6 +16,7 @@
 pub mod canonical;
 pub mod certificate;
 pub mod condition;
+pub mod crosscheck;
 pub mod explain;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;

@@ -69,7 +69,6 @@ mod occurs;
 mod operators;
 mod options;
 mod patterns;
-#[expect(dead_code, unused_imports, reason = "only the cross-check reads the record")]
 pub(crate) mod record;
 mod rotations;
 mod rounds;
@@ -92,6 +91,7 @@ use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::ir::Algorithm;
 use heardof_core::typed::Typed;
+use record::Record;
 use std::time::Duration;
 use world::World;
 pub(crate) use world::requests;
@@ -109,6 +109,8 @@ pub struct Lowering {
     pub problem: Problem,
     /// The marked functions of the specification.
     pub requirements: Requirements,
+    /// What the formulas stand for, for [`cross_check`](crate::crosscheck::cross_check).
+    pub(crate) record: Record,
 }
 
 /// The verification conditions of an algorithm whose sorts are inferred, as [`describe`](heardof_core::describe()) gives it.
@@ -119,16 +121,16 @@ pub fn lower(algorithm: &Algorithm) -> Problem {
 /// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in [`crate::effort`].
 pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
     let limits = LIMITS.and_time(timeout.max(MIN_TIMEOUT).saturating_mul(SLACK));
-    let (problem, coverage) = assemble(algorithm, limits).unwrap_or_else(|reason| {
+    let ((problem, coverage), record) = assemble(algorithm, limits).unwrap_or_else(|reason| {
         let gap = format!("everything: {reason}");
         let problem = Problem { terms: Terms::new(), conditions: vec![], assumed: vec![], uncovered: vec![gap.clone()], ways: Ways::new() };
-        (problem, Coverage { gaps: vec![(Subject::Algorithm, gap)], ..Coverage::default() })
+        ((problem, Coverage { gaps: vec![(Subject::Algorithm, gap)], ..Coverage::default() }), Record::default())
     });
-    Lowering { requirements: Requirements::new(algorithm, &problem, &coverage), problem }
+    Lowering { requirements: Requirements::new(algorithm, &problem, &coverage), problem, record }
 }
 
 /// The error says why the algorithm has no symbols.
-fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<(Problem, Coverage), String> {
+fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
     let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
     let start = || World::new(&typed).map(Assembly::new);
     let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())??;
@@ -161,5 +163,6 @@ fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<(Problem, Coverage)
         assembly.conditions.truncate(completed);
         assembly.gap(Subject::Algorithm, "everything else", &format!("{exceeded} while the algorithm was translated to formulas"));
     }
-    Ok(assembly.finish())
+    let record = assembly.world.record();
+    Ok((assembly.finish(), record))
 }

@@ -93,6 +93,9 @@ pub struct Proof {
 
 /// Proves what can be proved; the answers in the order of the conditions. `done` hears of each as it ends.
 ///
+/// The verdicts are about formulas: a [`Problem`] does not contain its algorithm. Run [`cross_check`](crate::crosscheck::cross_check)
+/// before taking them for verdicts on the algorithm.
+///
 /// # Errors
 /// When the solver cannot be started or dies.
 pub fn prove(problem: &Problem, settings: &Settings, done: &(dyn Fn(&Proof) + Sync)) -> Result<Vec<Proof>, SolverError> {

@@ -1,6 +1,7 @@
 //! The tests of the prover that know it from outside.
 
 mod conditions;
+mod crosscheck;
 mod expressions;
 #[cfg(unix)]
 mod killed;

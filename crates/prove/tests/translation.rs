@@ -11,9 +11,15 @@ use std::time::Duration;
 /// Reads the first algorithm of a file, given relative to this crate.
 pub fn read(file: &str) -> Algorithm {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
-    let reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), include_str!("../../heardof/src/problems.rs"));
-    let mut reading = reading.unwrap_or_else(|error| panic!("{file}: {error}"));
-    assert!(reading.errors.is_empty(), "{file}: {:?}", reading.errors);
+    read_source(&std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{file}: {error}")))
+}
+
+/// Reads the first algorithm of a source.
+pub fn read_source(source: &str) -> Algorithm {
+    let load = |_: &Path| Ok(source.as_bytes().to_vec());
+    let reading = heardof_reader::read(Path::new("test.rs"), &load, include_str!("../../heardof/src/problems.rs"));
+    let mut reading = reading.unwrap_or_else(|error| panic!("{error}\n{source}"));
+    assert!(reading.errors.is_empty(), "{:?}", reading.errors);
     reading.algorithms.remove(0).algorithm
 }
 

@@ -3,25 +3,23 @@
 use super::explored::{Broken, Explored};
 use super::simulated::simulated;
 use super::{Fault, Findings, Judge};
-use crate::dice::Dice;
-use crate::meaning::{claims, rounds};
 use crate::panics::guarded;
-use heardof_builtins::Effects;
 use heardof_certify::check_condition;
-use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
-use heardof_prove::lower::lower;
+use heardof_prove::crosscheck::{Options, cross_check};
+use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::{Proof, Settings, Verdict, prove, prove_each};
 use heardof_prove::refutation::{Replay, replay};
 use heardof_prove::term::Terms;
 use heardof_prove::vacuity::{Consistency, consistency};
 use heardof_prove::ways::Ways;
+use std::time::Duration;
 
-/// Random systems for each round, in which formulas are evaluated.
-const SCENES: usize = 8;
+/// The executions in which formulas are evaluated.
+const RUNS: usize = 8;
 
 /// A text while it is judged.
 type Judged<'a> = (&'a Algorithm, Explored, Findings);
@@ -31,7 +29,9 @@ impl Judge {
     pub(super) fn problems(&self, all: &mut [Judged<'_>]) -> Vec<(Problem, Vec<Proof>)> {
         let mut problems = vec![];
         for (algorithm, _, findings) in all.iter_mut() {
-            problems.push(guarded(|| lower(algorithm)).unwrap_or_else(|panic| {
+            let lowering = guarded(|| lower_within(algorithm, Duration::MAX));
+            lowering.iter().for_each(|lowering| cross_checked(algorithm, lowering, findings));
+            problems.push(lowering.map(|lowering| lowering.problem).unwrap_or_else(|panic| {
                 findings.faults.push(Fault::new("prove panics", panic));
                 nothing()
             }));
@@ -68,7 +68,6 @@ impl Judge {
         findings: &mut Findings,
     ) {
         findings.figures.conditions += proofs.len();
-        meant(algorithm, problem, findings);
         let machine = Interpreted::new(algorithm.clone());
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
             match &proof.verdict {
@@ -129,19 +128,12 @@ impl Judge {
     }
 }
 
-/// Compares the formulas with the interpreter on a few random systems.
-fn meant(algorithm: &Algorithm, problem: &Problem, findings: &mut Findings) {
-    // The models of formulas here have no requests.
-    if Typed::new(algorithm).is_ok_and(|typed| typed.all_functions().any(|function| function.effects().contains(Effects::REQUEST))) {
-        return;
-    }
-    let dice = &mut Dice::new(0);
-    for compared in [guarded(|| claims(algorithm, problem, SCENES, dice)), guarded(|| rounds(algorithm, problem, SCENES, dice))] {
-        match compared {
-            Ok(Ok([no, yes])) => findings.figures.evaluated += no + yes,
-            Ok(Err(disagreement)) => findings.faults.push(Fault::new("a formula means something else", disagreement)),
-            Err(panic) => findings.faults.push(Fault::new("an evaluation panics", panic)),
-        }
+/// Compares the formulas with the evaluator in both directions: they allow its steps, and no others.
+fn cross_checked(algorithm: &Algorithm, lowering: &Lowering, findings: &mut Findings) {
+    match guarded(|| cross_check(lowering, &Interpreted::new(algorithm.clone()), &Options::default().runs(RUNS).exact())) {
+        Ok(Ok(report)) => findings.figures.evaluated += report.comparisons(),
+        Ok(Err(disagreement)) => findings.faults.push(Fault::new("a formula means something else", disagreement.to_string())),
+        Err(panic) => findings.faults.push(Fault::new("an evaluation panics", panic)),
     }
 }
 

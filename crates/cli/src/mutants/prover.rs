@@ -7,16 +7,19 @@
 //! A refuted condition does not make a mutant wrong: the invariants were written for the original, and another correct algorithm may need
 //! different ones. Only a proof of all conditions is a verdict on the mutant itself.
 
+use crate::prove::cross_check;
 use heardof_check::mutants::Mutant;
 use heardof_core::ir::Algorithm;
 use heardof_prove::canonical;
 use heardof_prove::condition::{Condition, Problem};
-use heardof_prove::lower::lower;
+use heardof_prove::crosscheck::Disagreement;
+use heardof_prove::lower::{Lowering, lower, lower_within};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 /// How many conditions of a mutant may turn out open before it is given up.
 const OPEN: usize = 3;
@@ -26,7 +29,7 @@ const HURRY: u32 = 5;
 /// What the prover says of a mutant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Proved {
-    /// Every condition is proved, and nothing is left uncovered.
+    /// Every condition is proved, nothing is left uncovered, and the formulas pass the cross-check.
     InFull,
     /// A condition has a counterexample to induction, which may be unreachable.
     Refuted {
@@ -40,6 +43,8 @@ pub enum Proved {
         /// The first condition that is open, or what no condition covers.
         what: String,
     },
+    /// Every condition is proved, but a formula disagrees with the mutant.
+    Defect(Box<Disagreement>),
 }
 
 /// What became of a condition.
@@ -82,7 +87,8 @@ impl<'a> Prover<'a> {
     }
 
     fn mutant(&self, mutant: &Algorithm) -> Result<Proved, SolverError> {
-        let problem = lower(mutant);
+        let lowering = lower_within(mutant, Duration::MAX);
+        let problem = &lowering.problem;
         let texts: Vec<String> = problem.conditions.iter().map(|c| canonical::text(&problem.terms, c)).collect();
         let known_open = || texts.iter().position(|text| matches!(self.find(text), Some(Known::Open)));
         let nothing = || problem.conditions.is_empty().then(|| "no condition".to_string());
@@ -92,7 +98,7 @@ impl<'a> Prover<'a> {
         for (condition, text) in problem.conditions.iter().zip(texts) {
             let (found, is_new) = match self.find(&text) {
                 Some(found) => (found, false),
-                None => (self.condition(&problem, condition, text, unknown.is_some())?, true),
+                None => (self.condition(problem, condition, text, unknown.is_some())?, true),
             };
             match found {
                 Known::Proved => {}
@@ -106,7 +112,16 @@ impl<'a> Prover<'a> {
                 break;
             }
         }
-        Ok(unknown.map_or(Proved::InFull, |what| Proved::Unknown { what }))
+        Ok(unknown.map_or_else(|| self.confirmed(mutant, &lowering), |what| Proved::Unknown { what }))
+    }
+
+    /// The verdict on a mutant whose conditions are all proved.
+    fn confirmed(&self, mutant: &Algorithm, lowering: &Lowering) -> Proved {
+        match cross_check::run(mutant, lowering, self.settings.timeout) {
+            Ok(report) if report.comparisons() > 0 => Proved::InFull,
+            Ok(report) => Proved::Unknown { what: format!("cross-check: {report}") },
+            Err(disagreement) => Proved::Defect(disagreement),
+        }
     }
 
     fn find(&self, text: &str) -> Option<Known> {

@@ -24,6 +24,7 @@ fn by_prover(proved: &Proved) -> String {
         Proved::InFull => "proved".into(),
         Proved::Refuted { condition, n } => format!("refuted: {condition} (n = {n})"),
         Proved::Unknown { what } => format!("unknown: {what}"),
+        Proved::Defect(disagreement) => format!("unknown: the cross-check rejects `{}`", disagreement.formula),
     }
 }
 
@@ -95,6 +96,10 @@ pub fn to_json(results: &Results<'_>) -> Value {
                     Proved::InFull => json!({ "verdict": "proved" }),
                     Proved::Refuted { condition, n } => json!({ "verdict": "refuted", "condition": condition, "n": n }),
                     Proved::Unknown { what } => json!({ "verdict": "unknown", "open": what }),
+                    Proved::Defect(disagreement) => {
+                        let cross_check = crate::prove::cross_check::disagreement_json(disagreement);
+                        json!({ "verdict": "unknown", "open": "cross-check", "cross_check": cross_check })
+                    }
                 };
             }
             row

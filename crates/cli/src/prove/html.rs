@@ -47,6 +47,15 @@ impl ProofPage {
         if !judgement.has_claim {
             self.add(format_args!("<p class=unknown>nothing to prove: {}</p>\n", escaped(NO_CLAIM)));
         }
+        for line in super::cross_check::lines(judgement.cross_check) {
+            self.add(format_args!("<p>{}</p>\n", escaped(&line)));
+        }
+    }
+
+    /// Adds an algorithm whose formulas have failed the cross-check.
+    pub fn defect(&mut self, name: &str, disagreement: &heardof_prove::crosscheck::Disagreement) {
+        let (name, text) = (escaped(name), escaped(&super::cross_check::defect(disagreement)));
+        self.add(format_args!("<h2>{name}</h2>\n<pre>{text}</pre>\n"));
     }
 
     fn condition(&mut self, problem: &Problem, condition: &Condition, judged: &Judged<'_>, explanations: &[Explanation]) {

@@ -1,7 +1,7 @@
 //! `prove --infer`: infers invariants from the algorithm, and proves the specification with them.
 
 use super::judgement::{Attempted, Judgement, judge};
-use super::{entries, output, settings};
+use super::{entries, output, report_defect, settings};
 use crate::args;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::{Entry, Registry};
@@ -44,9 +44,14 @@ fn infer_one(entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Res
     let (algorithm, exploration) = (entry.machine.algorithm(), Limits { time: Some(timeout), memory: default_memory_limit() });
     let inference = exploration.enforce(|interrupt| heardof_infer::infer_and_prove(algorithm, &settings, timeout, interrupt, &progress));
     bar.finish_and_clear();
-    let Inference { report, lowering, .. } = inference.map_err(|e| Failure::usage(e.to_string()))?;
+    let Inference { report, lowering, cross_check, .. } = inference.map_err(|e| Failure::usage(e.to_string()))?;
     let problem = &lowering.problem;
-    let judgement = judge(Attempted { entry, problem, requirements: &lowering.requirements, proofs: &report.proofs }, args, prover)?;
+    let cross_check = match &cross_check {
+        Ok(compared) => compared,
+        Err(disagreement) => return Ok((Verdict::Undecided, report_defect(entry, problem, disagreement, args))),
+    };
+    let judgement =
+        judge(Attempted { entry, problem, requirements: &lowering.requirements, cross_check, proofs: &report.proofs }, args, prover)?;
     let seconds = start.elapsed().as_secs_f64();
     if !args.json {
         print_search(entry, &report);

@@ -7,6 +7,7 @@ use crate::registry::Entry;
 use crate::show::spinner;
 use crate::{Failure, Verdict, args};
 use heardof_prove::condition::Problem;
+use heardof_prove::crosscheck::Report;
 use heardof_prove::prove::{self, Proof, Settings};
 use heardof_prove::requirement::{Outcome, Requirement, Requirements, Status};
 use heardof_prove::vacuity::{self, Consistency};
@@ -19,6 +20,8 @@ pub struct Attempted<'a> {
     /// Its conditions, or those that `--only` selects.
     pub problem: &'a Problem,
     pub requirements: &'a Requirements,
+    /// The cross-check that the formulas have passed.
+    pub cross_check: &'a Report,
     /// In the order of the conditions.
     pub proofs: &'a [Proof],
 }
@@ -31,12 +34,13 @@ pub struct Judgement<'a> {
     pub requirements: Vec<(&'a Requirement, Status)>,
     /// Whether the specification states anything about the algorithm's runs.
     pub has_claim: bool,
+    pub cross_check: &'a Report,
     pub verdict: Verdict,
 }
 
 /// Judges each condition, then each requirement, then the algorithm.
 pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settings) -> Result<Judgement<'a>, Failure> {
-    let Attempted { entry, problem, requirements, proofs } = attempted;
+    let Attempted { entry, problem, requirements, cross_check, proofs } = attempted;
     let consistency = vacuity::consistency(problem, settings).map_err(|e| Failure::usage(e.to_string()))?;
     let mut conditions: Vec<Judged<'_>> = proofs.iter().zip(consistency).map(|(proof, c)| Judged::new(proof, c, args.vacuity)).collect();
     if args.solver == args::SolverChoice::Both {
@@ -52,9 +56,9 @@ pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settin
     let requirements = requirements.judge(&|name| outcomes.get(name).copied());
     // With `--only` the verdict is about the selected conditions.
     let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_established());
-    let complete = has_claim && established && problem.uncovered.is_empty();
+    let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.comparisons() > 0;
     let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
-    Ok(Judgement { conditions, requirements, has_claim, verdict })
+    Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
 }
 
 fn opinions(

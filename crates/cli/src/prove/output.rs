@@ -1,11 +1,13 @@
 //! The verdicts on one algorithm as text and as JSON.
 
+use super::cross_check;
 use super::judgement::{Judged, Judgement};
 use super::second::{self, Opinion};
 use crate::Verdict;
 use crate::show::table;
 use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
+use heardof_prove::crosscheck::Disagreement;
 use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
 
@@ -48,7 +50,7 @@ pub fn status_text(status: &Status) -> String {
     status.reason().map_or(status.word().into(), |reason| format!("{}: {reason}", status.word().to_uppercase()))
 }
 
-/// The last line, without the time.
+/// The last lines, without the time.
 pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
     let judged = &judgement.conditions;
     let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
@@ -67,7 +69,8 @@ pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
         false => String::new(),
     };
     let no_claim = if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
-    format!("{no_claim}{} conditions: {said}{second}", judged.len())
+    let compared = if judged.is_empty() { String::new() } else { cross_check::lines(judgement.cross_check).join("\n") + "\n" };
+    format!("{compared}{no_claim}{} conditions: {said}{second}", judged.len())
 }
 
 /// The object of one algorithm in `--json`.
@@ -77,6 +80,16 @@ pub fn result(name: &str, problem: &Problem, judgement: &Judgement<'_>, seconds:
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
         "assumed": problem.assumed, "uncovered": problem.uncovered,
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
+        "cross_check": cross_check::report_json(judgement.cross_check),
+    })
+}
+
+/// The same object for an algorithm whose formulas have failed the cross-check. No condition was attempted.
+pub fn defect(name: &str, problem: &Problem, disagreement: &Disagreement) -> Value {
+    json!({
+        "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],
+        "assumed": problem.assumed, "uncovered": problem.uncovered, "requirements": [], "nothing_to_prove": false,
+        "cross_check": cross_check::disagreement_json(disagreement),
     })
 }
 

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 pub(crate) use super::conditions::When;
 pub(crate) use super::lattice::lattices;
-pub(crate) use super::world::{Fact, Place, Rotation};
+pub(crate) use super::world::{Fact, Place, Rotation, Waiting};
 
 /// The part of the algorithm that a formula translates.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -25,7 +25,7 @@ pub(crate) enum Source {
     /// `send` and `update` of a round, from copy `step` of the state to the next copy.
     Round { round: usize, step: usize },
     /// No process blocks in `ready` of a round that starts at copy 0.
-    Unblocked { round: usize },
+    Unblocked { round: usize, waiting: Waiting },
     /// A function of the specification, by its index.
     Spec { spec: usize, when: When },
     /// The relation between round number and phase number if copy 0 is the state before this round.
@@ -153,7 +153,7 @@ pub(crate) struct Record {
 impl World<'_> {
     /// The source of the formula that no process waits in a round.
     pub(super) fn unblocked(&self, round: usize) -> Source {
-        Source::Unblocked { round }
+        Source::Unblocked { round, waiting: self.waiting }
     }
 
     /// The record of the lowering so far.

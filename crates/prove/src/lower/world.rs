@@ -95,8 +95,8 @@ pub(super) struct LatticeSymbols {
 }
 
 /// Which results of `ready` count as blocking.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Waiting {
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Waiting {
     /// Only `Block`. `Sync` guarantees nothing about the mailbox, so it enforces no predicate.
     Block,
     /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its round for ever.

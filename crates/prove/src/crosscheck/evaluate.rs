@@ -1,0 +1,402 @@
+//! Evaluates terms in a [`Window`], given the values that the search has chosen for auxiliary symbols.
+//!
+//! A variable over numbers takes the numbers in the states, one that occurs nowhere, and every value that the evaluation equates it with.
+//! That decides the quantifiers that the lowering produces, which range over the phases so far, the values in states or messages, or the
+//! elements of a finite set. `finite::evaluate` decides more formulas, but needs complete tables and tries whole intervals.
+//!
+//! Comparisons also suggest values for the auxiliary symbols in them, and each result records the choices that it depends on. The search
+//! in `witness` uses both.
+
+use super::Obstacle;
+use super::plan::Plan;
+use super::window::{Reading, Window};
+use super::witness::{Cell, Choice, Choices};
+use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use std::collections::BTreeMap;
+
+/// A number that no state or message is likely to contain.
+pub(super) const UNUSED_NUMBER: i64 = 7_919;
+
+/// Why an evaluation has no result.
+pub(super) enum Interrupt {
+    /// The search must first choose a value for this.
+    Unchosen(Cell),
+    Obstacle(Obstacle),
+}
+
+impl From<Obstacle> for Interrupt {
+    fn from(obstacle: Obstacle) -> Interrupt {
+        Interrupt::Obstacle(obstacle)
+    }
+}
+
+type Evaluated<T> = Result<T, Interrupt>;
+
+/// The last value of a term.
+#[derive(Clone, Copy, Default)]
+struct Memo {
+    value: i64,
+    depends_on: Choices,
+    time: u64,
+}
+
+/// The current value of a variable.
+#[derive(Clone, Copy)]
+struct Binding {
+    value: i64,
+    time: u64,
+}
+
+/// A variable over numbers whose quantifier is being evaluated.
+struct Range {
+    variable: Var,
+    values: Vec<i64>,
+}
+
+pub(super) struct Evaluator<'a> {
+    pub(super) plan: &'a Plan<'a>,
+    terms: &'a Terms,
+    /// Terms share subterms, so evaluation without a memo can take exponential time.
+    memo: Vec<Memo>,
+    /// By the number of the variable.
+    bindings: Vec<Option<Binding>>,
+    /// Outermost first.
+    ranges: Vec<Range>,
+    /// The sets of numbers; the value of one is its index.
+    sets: Vec<Vec<i64>>,
+    set_indices: BTreeMap<Vec<i64>, i64>,
+    pub(super) choices: Vec<Choice>,
+    /// The choices that the current result depends on.
+    pub(super) depends_on: Choices,
+    /// A logical clock. A memo is valid if it is newer than the window, and than the variables and choices that it depends on.
+    time: u64,
+    window_time: u64,
+    choice_time: u64,
+    work: u64,
+    work_limit: u64,
+}
+
+impl<'a> Evaluator<'a> {
+    pub(super) fn new(plan: &'a Plan<'a>) -> Evaluator<'a> {
+        Evaluator {
+            plan,
+            terms: plan.terms,
+            memo: vec![Memo::default(); plan.terms.len()],
+            bindings: vec![],
+            ranges: vec![],
+            sets: vec![],
+            set_indices: BTreeMap::new(),
+            choices: vec![],
+            depends_on: 0,
+            time: 0,
+            window_time: 0,
+            choice_time: 0,
+            work: 0,
+            work_limit: 0,
+        }
+    }
+
+    /// The number of terms evaluated so far.
+    pub(super) fn work(&self) -> u64 {
+        self.work
+    }
+    /// Forgets all results, and allows this much more work.
+    pub(super) fn reset(&mut self, work: u64) {
+        self.window_time = self.tick();
+        self.work_limit = self.work + work;
+        self.sets.clear();
+        self.set_indices.clear();
+    }
+    /// Forgets the results that depend on choices.
+    pub(super) fn choices_changed(&mut self) {
+        self.choice_time = self.tick();
+    }
+    fn tick(&mut self) -> u64 {
+        self.time += 1;
+        self.time
+    }
+
+    /// Whether all formulas hold. If one is universal, `bound` gives values to some of its outermost variables.
+    pub(super) fn all_hold(&mut self, window: &Window<'_>, formulas: &[Term], bound: &[(Var, i64)]) -> Evaluated<bool> {
+        self.depends_on = 0;
+        self.ranges.clear();
+        bound.iter().for_each(|(variable, value)| self.bind(*variable, *value));
+        let fails = |this: &mut Self, formula: Term| match this.terms.node(formula) {
+            TermNode::Forall(variables, body) if !bound.is_empty() => {
+                let rest: Vec<Var> = variables.iter().copied().filter(|v| bound.iter().all(|(given, _)| given != v)).collect();
+                this.exists(window, &rest, *body, false)
+            }
+            _ => Ok(!this.truth(window, formula)?),
+        };
+        Ok(!self.any(formulas.iter().copied(), fails)?)
+    }
+
+    fn bind(&mut self, variable: Var, value: i64) {
+        let (time, index) = (self.tick(), variable.0 as usize);
+        self.bindings.resize(self.bindings.len().max(index + 1), None);
+        self.bindings[index] = Some(Binding { value, time });
+    }
+    fn binding(&self, variable: Var) -> Option<Binding> {
+        self.bindings.get(variable.0 as usize).copied().flatten()
+    }
+
+    /// Whether some item passes the test. If one does, the result depends only on that one.
+    fn any<T>(&mut self, items: impl Iterator<Item = T>, mut test: impl FnMut(&mut Self, T) -> Evaluated<bool>) -> Evaluated<bool> {
+        let (outer, mut all) = (self.depends_on, 0);
+        for item in items {
+            self.depends_on = 0;
+            if test(self, item)? {
+                self.depends_on |= outer;
+                return Ok(true);
+            }
+            all |= self.depends_on;
+        }
+        self.depends_on = outer | all;
+        Ok(false)
+    }
+
+    fn truth(&mut self, window: &Window<'_>, formula: Term) -> Evaluated<bool> {
+        Ok(self.value(window, formula)? != 0)
+    }
+
+    fn value(&mut self, window: &Window<'_>, term: Term) -> Evaluated<i64> {
+        self.work += 1;
+        if self.work > self.work_limit {
+            return Err(Obstacle::TooLong.into());
+        }
+        let node = self.terms.node(term);
+        match node {
+            TermNode::Bool(truth) => return Ok((*truth).into()),
+            TermNode::Int(k) => return Ok(*k),
+            TermNode::Var(variable) => return Ok(self.binding(*variable).ok_or(Obstacle::Unsupported)?.value),
+            _ => {}
+        }
+        let memo = self.memo[term.0 as usize];
+        let is_older = |variable: &Var| self.binding(*variable).is_some_and(|binding| binding.time <= memo.time);
+        if memo.time >= self.window_time
+            && (memo.depends_on == 0 || memo.time >= self.choice_time)
+            && self.terms.free(term).iter().all(is_older)
+        {
+            self.depends_on |= memo.depends_on;
+            return Ok(memo.value);
+        }
+        let outer = std::mem::take(&mut self.depends_on);
+        let value = self.compute(window, node)?;
+        self.memo[term.0 as usize] = Memo { value, depends_on: self.depends_on, time: self.time };
+        self.depends_on |= outer;
+        Ok(value)
+    }
+
+    fn compute(&mut self, window: &Window<'_>, node: &'a TermNode) -> Evaluated<i64> {
+        let truth = match node {
+            TermNode::Bool(_) | TermNode::Int(_) | TermNode::Var(_) => unreachable!("`value` evaluates leaves"),
+            TermNode::App(fun, arguments) => return self.apply(window, *fun, arguments),
+            TermNode::Ite(condition, a, b) => {
+                let taken = if self.truth(window, *condition)? { a } else { b };
+                return self.value(window, *taken);
+            }
+            TermNode::Add(parts) => {
+                return parts
+                    .iter()
+                    .try_fold(0i64, |sum, part| Ok(sum.checked_add(self.value(window, *part)?).ok_or(Obstacle::Overflow)?));
+            }
+            TermNode::Mul(k, a) => return Ok(k.checked_mul(self.value(window, *a)?).ok_or(Obstacle::Overflow)?),
+            TermNode::Comprehension(variable, body) => return self.comprehension(window, *variable, *body),
+            TermNode::Card(set) => {
+                let value = self.value(window, *set)?;
+                let is_mask = self.terms.sort(*set) == Sort::ProcessSet;
+                return Ok(if is_mask { value.count_ones().into() } else { self.sets[value as usize].len() as i64 });
+            }
+            TermNode::Not(a) => !self.truth(window, *a)?,
+            TermNode::And(parts) => !self.any(parts.iter(), |this, part| Ok(!this.truth(window, *part)?))?,
+            TermNode::Or(parts) => self.any(parts.iter(), |this, part| this.truth(window, *part))?,
+            TermNode::Eq(a, b) => {
+                let (x, y) = (self.value(window, *a)?, self.value(window, *b)?);
+                if x != y && self.terms.sort(*a).is_number() {
+                    self.equated(window, *a, (*b, y))?;
+                    self.equated(window, *b, (*a, x))?;
+                }
+                x == y
+            }
+            TermNode::Le(a, b) | TermNode::Lt(a, b) => {
+                let (x, y) = (self.value(window, *a)?, self.value(window, *b)?);
+                // `k·q ≤ a` suggests the quotient.
+                match *self.terms.node(*a) {
+                    TermNode::Mul(k @ 1.., factor) => self.suggest(window, factor, y.div_euclid(k))?,
+                    _ => self.suggest(window, *a, y)?,
+                }
+                x < y || x == y && matches!(node, TermNode::Le(..))
+            }
+            TermNode::Member(element, set) => self.contains(window, *element, *set)?,
+            TermNode::Exists(variables, body) => self.exists(window, variables, *body, true)?,
+            TermNode::Forall(variables, body) => {
+                self.suggest_set(window, variables, *body)?;
+                !self.exists(window, variables, *body, false)?
+            }
+        };
+        Ok(truth.into())
+    }
+
+    fn arguments(&mut self, window: &Window<'_>, arguments: &[Term]) -> Evaluated<Vec<i64>> {
+        arguments.iter().map(|argument| self.value(window, *argument)).collect()
+    }
+
+    fn apply(&mut self, window: &Window<'_>, fun: Fun, arguments: &[Term]) -> Evaluated<i64> {
+        let arguments = self.arguments(window, arguments)?;
+        let symbol = (fun, self.terms.symbol(fun).result);
+        match self.plan.meaning(fun).map_or(Ok(Reading::Open), |meaning| window.read(symbol, meaning, &arguments))? {
+            Reading::Scalar(value) => Ok(value),
+            Reading::Set(elements) => Ok(self.set(elements)),
+            Reading::Open => {
+                let cell = Cell { fun, arguments };
+                let Some(level) = self.choices.iter().position(|choice| choice.cell == cell) else { return Err(Interrupt::Unchosen(cell)) };
+                self.depends_on |= 1 << level;
+                Ok(self.choices[level].value)
+            }
+        }
+    }
+
+    /// The value of a set of numbers, which must be in order.
+    pub(super) fn set(&mut self, elements: Vec<i64>) -> i64 {
+        *self.set_indices.entry(elements).or_insert_with_key(|elements| {
+            self.sets.push(elements.clone());
+            self.sets.len() as i64 - 1
+        })
+    }
+
+    fn contains(&mut self, window: &Window<'_>, element: Term, set: Term) -> Evaluated<bool> {
+        let (member, value) = (self.value(window, element)?, self.value(window, set)?);
+        if self.terms.sort(set) == Sort::ProcessSet {
+            return Ok(value >> member & 1 == 1);
+        }
+        if let Some(range) = self.range_of(element, set) {
+            self.sets[value as usize].iter().for_each(|member| add(&mut self.ranges[range].values, *member));
+        }
+        Ok(self.sets[value as usize].binary_search(&member).is_ok())
+    }
+
+    /// All values of a sort that has few.
+    pub(super) fn domain(window: &Window<'_>, sort: Sort) -> Result<std::ops::Range<i64>, Obstacle> {
+        match sort {
+            Sort::Bool => Ok(0..2),
+            Sort::Process => Ok(0..window.run.n as i64),
+            Sort::ProcessSet => Ok(0..1 << window.run.n),
+            Sort::Opaque(_) if !window.universe.elements.is_empty() => Ok(0..window.universe.elements.len() as i64),
+            _ => Err(Obstacle::Unsupported),
+        }
+    }
+
+    /// Binds the variable to each of its values until the test passes; returns whether it did.
+    fn search(&mut self, window: &Window<'_>, variable: Var, mut test: impl FnMut(&mut Self, i64) -> Evaluated<bool>) -> Evaluated<bool> {
+        // Substitution can nest two binders of the same variable.
+        let shadowed = self.binding(variable);
+        let mut bound = |this: &mut Self, value: i64| {
+            this.bind(variable, value);
+            test(this, value)
+        };
+        let sort = self.terms.variable_sort(variable);
+        let found = if sort.is_number() {
+            let known = if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
+            let mut values = known.clone();
+            add(&mut values, UNUSED_NUMBER);
+            let level = self.ranges.len();
+            self.ranges.push(Range { variable, values });
+            // The range grows while it is searched, so its end shows only inside the test.
+            let (outer, mut all, mut next, mut found) = (self.depends_on, 0, 0, false);
+            while !found && let Some(&value) = self.ranges[level].values.get(next) {
+                self.depends_on = 0;
+                found = bound(self, value)?;
+                all |= self.depends_on;
+                next += 1;
+            }
+            self.depends_on = outer | all;
+            self.ranges.pop();
+            found
+        } else {
+            self.any(Self::domain(window, sort)?, bound)?
+        };
+        if let Some(shadowed) = shadowed {
+            self.bind(variable, shadowed.value);
+        }
+        Ok(found)
+    }
+
+    /// Whether some values of the variables give the body this truth value.
+    fn exists(&mut self, window: &Window<'_>, variables: &[Var], body: Term, wanted: bool) -> Evaluated<bool> {
+        match variables.split_first() {
+            Some((first, rest)) => self.search(window, *first, |this, _| this.exists(window, rest, body, wanted)),
+            None => Ok(self.truth(window, body)? == wanted),
+        }
+    }
+
+    fn comprehension(&mut self, window: &Window<'_>, variable: Var, body: Term) -> Evaluated<i64> {
+        let mut members = vec![];
+        self.search(window, variable, |this, value| {
+            members.extend(this.truth(window, body)?.then_some(value));
+            Ok(false)
+        })?;
+        if self.terms.variable_sort(variable) == Sort::Process {
+            return Ok(members.into_iter().map(|p| 1 << p).sum());
+        }
+        members.sort_unstable();
+        Ok(self.set(members))
+    }
+
+    // Suggestions.
+
+    /// The range of `term`, if it is a variable over numbers and `other` does not vary with it. Otherwise the range could grow for ever.
+    fn range_of(&self, term: Term, other: Term) -> Option<usize> {
+        let TermNode::Var(variable) = self.terms.node(term) else { return None };
+        let level = self.ranges.iter().rposition(|range| range.variable == *variable)?;
+        let varies = self.ranges[level..].iter().any(|range| self.terms.free(other).contains(&range.variable));
+        (!varies).then_some(level)
+    }
+
+    /// `term` was compared for equality with another term, which has this value.
+    fn equated(&mut self, window: &Window<'_>, term: Term, (other, value): (Term, i64)) -> Evaluated<()> {
+        if let Some(range) = self.range_of(term, other) {
+            add(&mut self.ranges[range].values, value);
+        }
+        self.suggest(window, term, value)
+    }
+
+    /// The choice that determines `term`, which has just been evaluated, if it is an application of an auxiliary symbol.
+    fn choice_of(&mut self, window: &Window<'_>, term: Term) -> Evaluated<Option<usize>> {
+        let TermNode::App(fun, arguments) = self.terms.node(term) else { return Ok(None) };
+        if self.choices.iter().all(|choice| choice.cell.fun != *fun) {
+            return Ok(None);
+        }
+        let cell = Cell { fun: *fun, arguments: self.arguments(window, arguments)? };
+        Ok(self.choices.iter().position(|choice| choice.cell == cell))
+    }
+
+    fn suggest(&mut self, window: &Window<'_>, term: Term, value: i64) -> Evaluated<()> {
+        if let Some(level) = self.choice_of(window, term)? {
+            add(&mut self.choices[level].candidates, value);
+        }
+        Ok(())
+    }
+
+    /// `∀e. e ∈ S ⇔ φ(e)` suggests `{e | φ(e)}` for the set of numbers S.
+    fn suggest_set(&mut self, window: &Window<'_>, variables: &[Var], body: Term) -> Evaluated<()> {
+        let (&[variable], &TermNode::Eq(a, b)) = (variables, self.terms.node(body)) else { return Ok(()) };
+        for (membership, other) in [(a, b), (b, a)] {
+            let TermNode::Member(element, set) = *self.terms.node(membership) else { continue };
+            let is_fixed_set = self.terms.sort(set) != Sort::ProcessSet && !self.terms.free(set).contains(&variable);
+            if *self.terms.node(element) == TermNode::Var(variable) && is_fixed_set {
+                self.value(window, set)?;
+                if let Some(level) = self.choice_of(window, set)? {
+                    let value = self.comprehension(window, variable, other)?;
+                    add(&mut self.choices[level].candidates, value);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn add(values: &mut Vec<i64>, value: i64) {
+    if !values.contains(&value) {
+        values.push(value);
+    }
+}
