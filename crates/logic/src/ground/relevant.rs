@@ -20,7 +20,7 @@ pub struct Relevant {
     seen: BTreeSet<(Term, bool)>,
 }
 
-/// How old terms are: constants 0, Skolem functions one more than their arguments, a witness one more than its sets.
+/// How old terms are: constants 0, Skolem functions and fields that hold a process one more than their arguments, a witness one more than its sets.
 #[derive(Clone, Debug, Default)]
 pub struct Generations {
     witnesses: BTreeMap<Fun, u32>,
@@ -53,6 +53,10 @@ impl Generations {
         let generation = match terms.node(term) {
             TermNode::App(fun, list) if list.is_empty() => self.witnesses.get(fun).copied().unwrap_or(0),
             TermNode::App(fun, list) if terms.symbol(*fun).role == Role::Skolem && !self.holds_constant(terms, *fun, list) => below + 1,
+            // A field that holds a process, such as `voted_for`, would otherwise make endless terms of one generation.
+            TermNode::App(fun, _) if terms.sort(term) == Sort::Process && matches!(terms.symbol(*fun).role, Role::State | Role::Primed) => {
+                below + 1
+            }
             _ => below,
         };
         self.memo.insert(term, generation);
