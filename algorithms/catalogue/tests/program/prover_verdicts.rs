@@ -234,6 +234,14 @@ fn fields_may_have_the_names_of_words_of_certificates() {
 }
 
 #[test]
+fn an_election_with_fields_that_hold_processes_has_complete_certificates() {
+    let Some(project) = Project::new("election", include_str!("../../../../testdata/protocols/raft_election.rs")) else { return };
+    assert_eq!(project.run("prove p.rs --only inductive/Timeout/present --certificates proofs").0, Some(0));
+    let (code, printed) = project.run("certify proofs p.rs");
+    assert!(code == Some(0) && printed.contains("5 certificates: 5 accepted"), "{printed}");
+}
+
+#[test]
 fn conditions_with_similar_names_have_separate_certificates() {
     let rounds = "pub struct A_x; #[round] impl Round<P> for A_x {
         type Message = bool;
