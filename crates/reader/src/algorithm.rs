@@ -1,7 +1,8 @@
 //! The items that make an algorithm: its state, its process, its rounds, its specification, and what these call.
 
 use crate::items::Content;
-use crate::names::{everything, item_of, last, last_name, name_of, path_of};
+use crate::names::{everything, item_of, last, name_of, path_of};
+use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, usual};
 use crate::world::{Id, World};

@@ -3,9 +3,10 @@
 //! Worked example: with `type Entry = (u8, Phase);`, `(ascribe "Entry?" e)` becomes `(ascribe "(u8, _)" e)`.
 
 use crate::items::Content;
-use crate::names::{last_name, name_of};
-use crate::types::{MAX_NESTING, MAX_PARTS, arguments};
-use crate::world::{Found, Space, World};
+use crate::names::name_of;
+use crate::paths::last_name;
+use crate::types::{Scope, arguments};
+use crate::world::{Found, MAX_NESTING, MAX_PARTS, Space, World};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::types::{ANY, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED, tuple_of, unsupported_number};
 use std::collections::BTreeMap;
@@ -46,7 +47,7 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
 /// Reports a written type that does not exist, or whose meaning the text cannot express.
 pub fn check(world: &World<'_>, module: usize, path: &Path) {
     if world.resolve(module, path, Space::Type).is_none() && world.built_in_name(module, path).is_none() {
-        return world.unknown(&last_name(path), path, &crate::types::Scope { module, is_of_helper: true, ..Default::default() }, None);
+        return world.unknown(&last_name(path), path, &Scope { module, is_of_helper: true, ..Default::default() }, None);
     }
     let (message, help) = match Expansion::new(world).path(path, module, &BTreeMap::new()) {
         Ok(_) => return,

@@ -5,7 +5,8 @@
 
 use crate::attributes::is_derived;
 use crate::items::Content;
-use crate::names::{everything, item_of, last, last_name};
+use crate::names::{everything, item_of, last};
+use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
 use heardof_syntax::lower::builtins;

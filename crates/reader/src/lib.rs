@@ -1,7 +1,7 @@
 //! Reads the file of an algorithm without a compiler: `paxos.rs` becomes the [`Algorithm`] that `describe` gives for the compiled text.
 //!
-//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes there: which code is compiled (`cfg`,
-//! `modules`), which item a name means (`resolve`),
+//! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes there: which code is compiled (`cfg`),
+//! which files are modules and which item a name means (`world`),
 //! which sort a type is (`types`, `view`), which items make an algorithm (`algorithm`, `texts`), and what is wrong with names, members,
 //! attributes, derives (`members`) and types (`heads`, `typing`). All errors of a file are reported at once, each with its place and a way out. Ownership is
 //! left to rustc: a file that is read may still be refused there.
@@ -27,10 +27,9 @@ mod identifiers;
 mod impls;
 mod items;
 mod members;
-mod modules;
 mod names;
+mod paths;
 mod plain;
-mod resolve;
 mod spelling;
 mod texts;
 mod types;

@@ -2,7 +2,8 @@
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, helper, item_at, item_of, last, last_name, name_of, owner};
+use crate::names::{everything, helper, item_at, item_of, last, name_of};
+use crate::paths::{last_name, owner};
 use crate::spelling;
 use crate::types::Scope;
 use crate::view::{Definition, promised};

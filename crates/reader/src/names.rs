@@ -1,21 +1,10 @@
-//! Small questions about names, paths and items.
+//! Small questions about types and items.
 
 use crate::items::Content;
-use crate::types::MAX_NESTING;
-use crate::world::{Found, Id, Space, World};
+use crate::paths::last_name;
+use crate::world::{Found, Id, MAX_NESTING, Space, World};
 use syn::ext::IdentExt;
 use syn::{Path, Type};
-
-/// The last name of a path.
-pub fn last_name(path: &Path) -> String {
-    path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default()
-}
-
-/// The path without its last segment, if it has several.
-pub fn owner(path: &Path) -> Option<Path> {
-    let count = path.segments.len().checked_sub(1).filter(|count| *count > 0)?;
-    Some(Path { leading_colon: path.leading_colon, segments: path.segments.iter().take(count).cloned().collect() })
-}
 
 /// The last name of a type's path.
 pub fn last(ty: &Type) -> String {

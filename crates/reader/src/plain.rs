@@ -2,7 +2,7 @@
 //! function, so the bodies are searched as well.
 
 use crate::attributes::is_reader;
-use crate::names::last_name;
+use crate::paths::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};

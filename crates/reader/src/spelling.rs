@@ -6,7 +6,8 @@
 use crate::ascriptions;
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, last_name, name_of, owner};
+use crate::names::{everything, name_of};
+use crate::paths::{last_name, owner};
 use crate::types::{Scope, arguments};
 use crate::view::Definition;
 use crate::world::{Found, Id, Space, World};

@@ -185,7 +185,7 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 /// The mark as the core's kind.
 fn kind(world: &World<'_>, module: usize, kind: &MarkKind) -> ir::SpecKind {
     let names = |paths: &[Path]| {
-        let name = |path| item_at(world, module, path).map_or_else(|| crate::names::last_name(path), |round| name_of(world, round));
+        let name = |path| item_at(world, module, path).map_or_else(|| crate::paths::last_name(path), |round| name_of(world, round));
         paths.iter().map(name).collect::<Vec<_>>()
     };
     match kind {

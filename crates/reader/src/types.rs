@@ -5,8 +5,9 @@
 
 use crate::attributes::meant;
 use crate::items::Content;
-use crate::names::{bare, item_of, last, last_name, name_of, path_of};
-use crate::world::{Found, Id, Space, World};
+use crate::names::{bare, item_of, last, name_of, path_of};
+use crate::paths::last_name;
+use crate::world::{Found, Id, MAX_NESTING, MAX_PARTS, Space, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::Ty;
@@ -40,11 +41,6 @@ const INSTEAD: [(&str, &str); 16] = [
     ("Result", "write an `Option`, or an enum with `#[derive(Data)]`"),
 ];
 const WORDS: [&str; 6] = ["u8", "u16", "u32", "u64", "i32", "i64"];
-
-/// How deep a type may nest, through its fields and aliases. The tools follow types by recursion.
-pub const MAX_NESTING: usize = 64;
-/// How many parts a type may have when all of its fields are written out.
-pub const MAX_PARTS: usize = 10_000;
 
 /// The sorts directly inside a sort.
 pub fn parts(sort: &Sort) -> Vec<&Sort> {

@@ -1,11 +1,14 @@
 //! The modules that a file consists of, and those that it uses, read when they are needed.
 
+mod modules;
+mod resolve;
+
 use crate::file::File;
 use crate::items::{Content, Entry, Import, Items};
-use crate::modules::Origin;
-use crate::{Diagnostic, Load, Read, Reading, resolve};
+use crate::{Diagnostic, Load, Read, Reading};
 use heardof_core::Sort;
 use heardof_syntax::Errors;
+use modules::Origin;
 use proc_macro2::{Ident, Span};
 use quote::ToTokens;
 use std::cell::{Cell, RefCell};
@@ -16,6 +19,11 @@ use std::rc::Rc;
 
 /// The number of the text that comes with the language, which is none of the user's files.
 pub const LANGUAGE: usize = usize::MAX;
+
+/// How deep a type may nest, through its fields and aliases. The tools follow types by recursion.
+pub const MAX_NESTING: usize = 64;
+/// How many parts a type may have when all of its fields are written out.
+pub const MAX_PARTS: usize = 10_000;
 
 /// The modules `heardof`, `heardof::prelude` and `heardof::problems`.
 pub const HEARDOF: usize = 0;
@@ -133,14 +141,14 @@ type Instances = BTreeMap<Sort, Vec<Sort>>;
 
 /// Everything that was read.
 pub struct World<'l> {
-    pub(crate) load: Load<'l>,
-    pub(crate) files: RefCell<Vec<File>>,
+    load: Load<'l>,
+    files: RefCell<Vec<File>>,
     modules: RefCell<Vec<Rc<Module>>>,
     /// The modules of directories, and of the files that were read without a `mod` item.
-    pub(crate) known: RefCell<BTreeMap<PathBuf, usize>>,
+    known: RefCell<BTreeMap<PathBuf, usize>>,
     errors: RefCell<Vec<Diagnostic>>,
     /// The imports resolved so far.
-    pub(crate) resolved: RefCell<resolve::Cache>,
+    resolved: RefCell<resolve::Cache>,
     /// The sorts that each struct and enum has been used with.
     pub(crate) instances: RefCell<BTreeMap<Id, Instances>>,
     /// The types that are being read: one that contains itself ends here.
@@ -235,7 +243,7 @@ impl<'l> World<'l> {
 
     /// Reports the call of a macro that could declare items.
     pub fn unexpanded(&self, module: usize, call: &syn::Path) {
-        let message = format!("the tools cannot read the items that `{}!` writes", crate::names::last_name(call));
+        let message = format!("the tools cannot read the items that `{}!` writes", crate::paths::last_name(call));
         self.report(module, call, message, "write the code that it expands to, or compile the file as a crate");
     }
 

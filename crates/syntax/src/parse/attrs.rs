@@ -5,11 +5,14 @@
 
 use crate::errors::Errors;
 use crate::lower::builtins::nearest;
-use crate::parse::marks::MARKS;
 use proc_macro2::TokenStream;
 use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
+
+/// The names of the marks.
+pub(crate) const MARKS: [&str; 9] =
+    ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
 
 /// The documentation: lines trimmed, joined by line breaks.
 pub fn doc(attrs: &[Attribute]) -> String {

@@ -4,7 +4,7 @@
 //! `MarkKind::Progress { stage: 1, before: [Acknowledge] }`.
 
 use crate::errors::Errors;
-use crate::parse::attrs::{is_conditional, is_inert};
+use crate::parse::attrs::{MARKS, is_conditional, is_inert};
 use quote::ToTokens;
 use syn::parse::{Parse, ParseStream};
 use syn::punctuated::Punctuated;
@@ -57,9 +57,6 @@ pub struct Mark {
 
 /// The highest stage of progress. Every stage up to the highest that is written costs the tools a good phase.
 pub const MAX_STAGE: usize = 100;
-
-/// The names of the marks.
-pub const MARKS: [&str; 9] = ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
 
 /// What was taken off a function.
 pub enum Taken {

@@ -4,7 +4,7 @@
 //! Worked example: with `use heardof::prelude::*;` and an own `pub struct Set;`, `Set` is the own struct, and `Map` is the language's.
 
 use crate::items::{Content, Declared, Import};
-use crate::names::last_name;
+use crate::paths::last_name;
 use crate::world::{Found, HEARDOF, Space, World};
 use heardof_core::datum::interned;
 use heardof_syntax::lower::builtins;

@@ -16,7 +16,7 @@ const MAX_FILES: usize = 1024;
 
 /// How a file came to be read.
 #[derive(Clone, Copy)]
-pub enum Origin {
+pub(super) enum Origin {
     /// It was asked for, or it is the module of an enclosing directory.
     Undeclared,
     /// `mod name;` in this module.
@@ -27,7 +27,7 @@ pub enum Origin {
 
 impl World<'_> {
     /// The module of a file, empty if the file has an error.
-    pub fn file(&self, path: &Path, bytes: Vec<u8>, origin: Origin) -> usize {
+    pub(super) fn file(&self, path: &Path, bytes: Vec<u8>, origin: Origin) -> usize {
         let file = self.files.borrow().len();
         let (text, parsed) = parsed(bytes);
         let is_ascii = text.is_ascii();
