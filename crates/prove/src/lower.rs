@@ -132,7 +132,7 @@ pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
 /// The error says why the algorithm has no symbols.
 fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
     let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-    let start = || World::new(&typed).map(Assembly::new);
+    let start = || World::new(&typed, lattice::lattices(algorithm), words::matter(&typed)).map(Assembly::new);
     let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())??;
     let mut completed = 0;
     let finished = limit::within(limits, || {

@@ -11,16 +11,11 @@ use super::world::Lowered;
 use crate::injected_bug::{Bug, injected};
 use crate::term::Term;
 use heardof_core::ir::Pos;
-use heardof_core::typed::{Builtin, ContextOp, Expr, FunctionOp, Lambda, MapOp, SetOp, ValueOp};
+use heardof_core::typed::{Builtin, ContextOp, Expr, FunctionOp, MapOp, SetOp, ValueOp};
 
 /// The error for an operation that has no formula.
 pub(super) fn unsupported<T>(at: Pos, op: impl Into<Builtin>) -> Lowered<T> {
     trouble(at, format!("`{}` is unsupported", op.into().name()))
-}
-
-/// An argument that is a closure according to the operation's row.
-pub(super) fn closure(argument: &Expr) -> Lowered<&Lambda> {
-    argument.closure().map_or_else(|| trouble(argument.at, "expected a closure"), Ok)
 }
 
 impl<'a> Eval<'_, 'a> {

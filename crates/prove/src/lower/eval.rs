@@ -11,7 +11,6 @@
 //! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
 use super::bounds::{Usage, check_value};
-use super::builtins::closure;
 use super::simplify::under;
 use super::value::{Fit, Value, is_true, merge};
 use super::world::{Lowered, Place, Trouble, World};
@@ -99,6 +98,11 @@ pub(super) struct Mark(usize, usize);
 
 pub(super) fn trouble<T>(at: Pos, what: impl Into<String>) -> Lowered<T> {
     Err(Trouble { at, what: what.into() })
+}
+
+/// An argument that is a closure according to the operation's row.
+pub(super) fn closure(argument: &Expr) -> Lowered<&Lambda> {
+    argument.closure().map_or_else(|| trouble(argument.at, "expected a closure"), Ok)
 }
 
 impl<'w, 'a> Eval<'w, 'a> {

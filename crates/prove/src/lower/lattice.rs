@@ -13,7 +13,7 @@
 //! semilattice.
 
 use super::eval::{Eval, trouble};
-use super::symbols::{ELEMENT, LATTICE};
+use super::symbols::{LATTICE, without};
 use super::value::Value;
 use super::world::{Fact, Lowered, World};
 use crate::injected_bug::{Bug, injected};
@@ -28,25 +28,6 @@ pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
     let is_lattice =
         |(_, bounds, _): &&(String, String, Data)| bounds.split(|c: char| !c.is_alphanumeric()).any(|b| b == "JoinSemilattice");
     algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
-}
-
-/// The sort with [`ELEMENT`] in the place of lattices.
-pub(super) fn without(sort: &Data, lattices: &[Data]) -> Data {
-    let plain = |sort: &Data| without(sort, lattices);
-    let boxed = |sort: &Data| Box::new(plain(sort));
-    let fields = |fields: &[(&'static str, Data)]| fields.iter().map(|(name, sort)| (*name, plain(sort))).collect();
-    if lattices.contains(sort) {
-        return ELEMENT;
-    }
-    match sort {
-        Data::Option(s) => Data::Option(boxed(s)),
-        Data::Set(s) => Data::Set(boxed(s)),
-        Data::Map(k, v) => Data::Map(boxed(k), boxed(v)),
-        Data::Tuple(sorts) => Data::Tuple(sorts.iter().map(plain).collect()),
-        Data::Struct(name, parts) => Data::Struct(name, fields(parts)),
-        Data::Enum(name, variants) => Data::Enum(name, variants.iter().map(|(name, parts)| (*name, fields(parts))).collect()),
-        other => other.clone(),
-    }
 }
 
 impl World<'_> {

@@ -16,8 +16,8 @@
 //!
 //! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest (docs/reasons/language.md).
 
-use super::builtins::{closure, unsupported};
-use super::eval::{Eval, Moment, Quantifier, trouble};
+use super::builtins::unsupported;
+use super::eval::{Eval, Moment, Quantifier, closure, trouble};
 use super::simplify::{mentions, non_empty, under};
 use super::symbols::{Declared, LATTICE, Symbols};
 use super::value::{Fit, Mailbox, Value, at_most, equal, less};

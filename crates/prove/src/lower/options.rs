@@ -2,8 +2,7 @@
 //!
 //! An option is a condition and a content. The literal `None` has no content, so closures are not applied to it.
 
-use super::builtins::closure;
-use super::eval::{Eval, trouble};
+use super::eval::{Eval, closure, trouble};
 use super::value::{Value, equal};
 use super::world::Lowered;
 use crate::term::Term;

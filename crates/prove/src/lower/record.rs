@@ -201,7 +201,7 @@ impl World<'_> {
 
 /// Adds the meaning of each of the symbols, which stand for the part of `of` at `path`.
 fn describe(symbols: &Symbols, of: Whole, path: &mut Vec<Selector>, meanings: &mut BTreeMap<Fun, Meaning>) {
-    let (own, inner): (Option<(Fun, Leaf)>, Vec<(Selector, &Symbols)>) = match symbols {
+    let (own, inner): (Option<_>, Vec<(Selector, &Symbols)>) = match symbols {
         Symbols::Unit | Symbols::Nothing => (None, vec![]),
         Symbols::Scalar(fun) | Symbols::Set(fun) => (Some((*fun, Leaf::Value)), vec![]),
         Symbols::Optional(fun) => (Some((*fun, Leaf::OptionalNumber)), vec![]),

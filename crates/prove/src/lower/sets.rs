@@ -2,8 +2,8 @@
 //!
 //! A set is a term, or `None` for the literal ∅, whose elements have no sort yet.
 
-use super::builtins::{closure, unsupported};
-use super::eval::{Eval, Quantifier, trouble};
+use super::builtins::unsupported;
+use super::eval::{Eval, Quantifier, closure, trouble};
 use super::value::{Value, is_empty};
 use super::world::Lowered;
 use crate::term::{Sort, Term, Terms};

@@ -34,6 +34,25 @@ pub(super) const ELEMENT: Data = Data::Word("element");
 /// The first sort that the lowering declares.
 pub(super) const LATTICE: Sort = Sort::Opaque(0);
 
+/// The sort with [`ELEMENT`] in the place of lattices.
+pub(super) fn without(sort: &Data, lattices: &[Data]) -> Data {
+    let plain = |sort: &Data| without(sort, lattices);
+    let boxed = |sort: &Data| Box::new(plain(sort));
+    let fields = |fields: &[(&'static str, Data)]| fields.iter().map(|(name, sort)| (*name, plain(sort))).collect();
+    if lattices.contains(sort) {
+        return ELEMENT;
+    }
+    match sort {
+        Data::Option(s) => Data::Option(boxed(s)),
+        Data::Set(s) => Data::Set(boxed(s)),
+        Data::Map(k, v) => Data::Map(boxed(k), boxed(v)),
+        Data::Tuple(sorts) => Data::Tuple(sorts.iter().map(plain).collect()),
+        Data::Struct(name, parts) => Data::Struct(name, fields(parts)),
+        Data::Enum(name, variants) => Data::Enum(name, variants.iter().map(|(name, parts)| (*name, fields(parts))).collect()),
+        other => other.clone(),
+    }
+}
+
 /// The sort of scalars of a data sort.
 pub(super) fn scalar(data: &Data) -> Option<Sort> {
     Some(match data {

@@ -6,8 +6,7 @@
 //!
 //! A process that has halted neither hears nor is heard, and quantifiers over heard-of sets leave it out.
 
-use super::builtins::closure;
-use super::eval::{Eval, Hearing, Moment, Quantifier, trouble};
+use super::eval::{Eval, Hearing, Moment, Quantifier, closure, trouble};
 use super::occurs::{Holder, occurs, pinned};
 use super::simplify::{direction, holds_of_sizes, mentions};
 use super::value::Value;
@@ -209,7 +208,7 @@ impl<'a> Eval<'_, 'a> {
         let h = self.terms().var(variable);
         let now = self.world.state_at(place.copy, h)?;
         let first = self.first_state(h)?;
-        let sort = self.world.state_sort.clone();
+        let sort = self.world.abstracted(&self.world.algorithm.source.state);
         let always = self.follows(h);
         for state in [now, first] {
             let found = super::occurs::holders(&mut self.world.terms, &state, &sort, wanted, (variable, always), &mut holders);

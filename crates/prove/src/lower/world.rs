@@ -7,9 +7,8 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
-use super::lattice::{lattices, without};
 use super::record::Sources;
-use super::symbols::{Declared, Symbols};
+use super::symbols::{Declared, Symbols, without};
 use super::value::{Faults, Fit, Mailbox, Value};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
@@ -110,8 +109,6 @@ pub(super) struct World<'a> {
     pub(super) facts: Vec<Fact>,
     /// Symbols of which a fact says that they are never negative.
     pub(super) naturals: BTreeSet<Fun>,
-    /// The sort of the state, with its lattices abstracted.
-    pub(super) state_sort: Data,
     pub(super) parameters: Symbols,
     pub(super) input: Symbols,
     /// The text of `coordinator` has a logic: it does not rotate.
@@ -137,8 +134,8 @@ pub(super) struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(super) fn new(algorithm: &'a Typed) -> Fit<World<'a>> {
-        let (source, lattices) = (&algorithm.source, lattices(&algorithm.source));
+    pub(super) fn new(algorithm: &'a Typed, lattices: Vec<Data>, words_matter: bool) -> Fit<World<'a>> {
+        let source = &algorithm.source;
         let [state_sort, parameters_sort, input_sort] =
             [&source.state, &source.parameters, &source.input].map(|sort| without(sort, &lattices));
         let mut terms = Terms::new();
@@ -160,7 +157,6 @@ impl<'a> World<'a> {
             terms,
             facts: vec![],
             naturals,
-            state_sort: state_sort.clone(),
             parameters,
             input,
             follows_coordinator: false,
@@ -175,7 +171,7 @@ impl<'a> World<'a> {
             chances: vec![],
             faults: Faults::Benign,
             corruption: Corruption::default(),
-            words_matter: super::words::matter(algorithm),
+            words_matter,
             waiting: Waiting::Block,
         };
         let (state, parameters, input) = (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
@@ -239,9 +235,10 @@ impl<'a> World<'a> {
         while self.copies.len() <= copy {
             let prime = "'".repeat(self.copies.len());
             let of = Declared { arguments: &[Sort::Process], role: Role::Primed };
-            let symbols = Symbols::declare(&mut self.terms, ("", &prime), &self.state_sort, of);
+            let sort = self.abstracted(&self.algorithm.source.state);
+            let symbols = Symbols::declare(&mut self.terms, ("", &prime), &sort, of);
             let symbols = symbols.map_err(|what| Trouble { at: Pos::default(), what })?;
-            self.ranges(&symbols, &self.state_sort.clone(), of.arguments);
+            self.ranges(&symbols, &sort, of.arguments);
             self.copies.push(symbols);
         }
         Ok(self.copies[copy].clone())
