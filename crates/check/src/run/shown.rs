@@ -127,7 +127,7 @@ pub(super) fn show_failure(
         Failed::Stable(spec) => (name(*spec), format!("`{}` was reached and is lost in a phase that need not be good", name(*spec))),
         Failed::Termination(spec) => (name(*spec), format!("the last stage of progress does not imply `{}`", name(*spec))),
         Failed::Never(spec) => {
-            let many = if failure.certain { "any number of good phases" } else { "a good phase of each stage" };
+            let many = if failure.certain { "any number of good phases" } else { "the good phases that the stages promise to be enough" };
             (name(*spec), format!("after {many}, `{}` need not hold", name(*spec)))
         }
         Failed::Left(spec) => {

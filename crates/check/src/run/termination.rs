@@ -80,7 +80,12 @@ impl Batch<'_> {
                     live.bound = exact.bound;
                 }
             }
-            if !decided && !broken_stage {
+            if broken_stage {
+                // The stages promise termination after one good phase each, so the specification sets this bound, not the search.
+                for failure in suspected.iter().filter(|failure| matches!(failure.what, Failed::Never(_))) {
+                    outcome.violations.push(show_failure(a, &mut worker.stepper, &worker.phases, explored, failure)?);
+                }
+            } else if !decided {
                 let only_waiting = suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
                 if !(laddered && only_waiting && self.waiting_ends(size, &explored.inputs)?) {
                     live.coverage.doubt_all(a, is_termination, Reason::Bounded);
