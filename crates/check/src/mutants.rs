@@ -24,10 +24,13 @@ pub use goals::{default_every_n, default_sizes, judge_goals};
 pub use matrix::{Judgement, Kill, KillKind, Matrix, MatrixOptions, Row, run_matrix};
 pub use reasons::{Reasons, ReasonsError, Survivors};
 pub use surface::surface;
+#[doc(hidden)]
+pub use surface::with_references;
 
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
+use heardof_core::typed::{Builtin, FunctionOp, Resolution};
 use operators::{Change, Role, propose};
 use scope::{Part, Scope};
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,14 +50,15 @@ pub struct Mutant {
 const IN_PAIRS: [&str; 2] = ["compare", "threshold"];
 
 /// Every mutant of `algorithm`, in the order of the text. All are well-sorted, differ from the original and from each other in more
-/// than places. Functions that are native have no text and hence no mutants.
+/// than places. Functions that are native have no text and hence no mutants; nor has an ill-typed algorithm.
 pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
+    let Ok(resolution) = Resolution::of(algorithm) else { return vec![] };
     let mut out = Collector { original: algorithm, seen: BTreeSet::new(), ids: BTreeSet::new(), mutants: vec![] };
-    for (part, label) in parts(algorithm) {
+    for (part, label) in parts(algorithm, &resolution) {
         let Some(function) = function(algorithm, part) else { continue };
         let Ok(body) = &function.body else { continue };
         out.seen.insert((label.clone(), plain(body)));
-        let found = sites(algorithm, part, function, body);
+        let found = sites(Scope::new(algorithm, &resolution, part, function), body);
         for site in &found {
             out.add(part, &label, &[site]);
         }
@@ -71,26 +75,26 @@ pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
 }
 
 /// The functions that are mutated, with their names in ids.
-fn parts(algorithm: &Algorithm) -> Vec<(Part, String)> {
+fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, String)> {
     let mut parts = vec![(Part::Init, "init".to_string()), (Part::Halted, "halted".to_string())];
     parts.push((Part::Coordinator, "coordinator".to_string()));
     for (k, round) in algorithm.rounds.iter().enumerate() {
         parts.push((Part::Send(k), format!("{}.send", round.name)));
         parts.push((Part::Update(k), format!("{}.update", round.name)));
     }
-    let helpers = called(algorithm, parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect());
+    let helpers = called(algorithm, resolution, parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect());
     parts.extend(helpers.into_iter().map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
     parts
 }
 
 /// The helpers that these functions call, directly or not, by number.
-fn called(algorithm: &Algorithm, functions: Vec<&Function>) -> BTreeSet<usize> {
+fn called(algorithm: &Algorithm, resolution: &Resolution<'_>, functions: Vec<&Function>) -> BTreeSet<usize> {
     let (mut found, mut open) = (BTreeSet::new(), functions);
     while let Some(function) = open.pop() {
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
-            if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
-                && let Some(k) = algorithm.functions.iter().position(|f| f.name == *name)
+            if let Some(name) = resolution.helper(e)
+                && let Some(k) = algorithm.functions.iter().position(|f| f.name == name)
                 && found.insert(k)
             {
                 open.push(&algorithm.functions[k]);
@@ -142,8 +146,7 @@ struct Site {
     change: Change,
 }
 
-fn sites(algorithm: &Algorithm, part: Part, function: &Function, body: &Expr) -> Vec<Site> {
-    let scope = Scope::new(algorithm, part, function);
+fn sites<'a>(scope: Scope<'a>, body: &'a Expr) -> Vec<Site> {
     let mut finder = Finder { scope, path: vec![], at: Pos::default(), numbers: BTreeMap::new(), sites: vec![] };
     finder.visit(body, Role::Body);
     finder.sites
@@ -160,6 +163,10 @@ struct Finder<'a> {
 
 impl<'a> Finder<'a> {
     fn visit(&mut self, e: &'a Expr, role: Role) {
+        if !std::ptr::eq(e, e.unascribed()) {
+            // A written type stays, and the expression inside it is mutated.
+            return self.child(0, e.children()[0], role);
+        }
         let outer = self.at;
         if e.at != Pos::default() {
             self.at = e.at;
@@ -175,10 +182,9 @@ impl<'a> Finder<'a> {
             }
             ExprNode::Match(of, arms) => {
                 self.child(0, of, Role::Other);
-                let sort = self.scope.sort(of);
                 let mut k = 1;
                 for arm in arms {
-                    self.scope.bind(&arm.pat, sort.as_ref());
+                    self.scope.bind(&arm.pat);
                     if let Some(guard) = &arm.guard {
                         self.child(k, guard, Role::Other);
                         k += 1;
@@ -189,15 +195,12 @@ impl<'a> Finder<'a> {
                 }
             }
             ExprNode::Lambda(l) => {
-                for (k, (pat, _)) in l.params.iter().enumerate() {
-                    self.scope.bind(pat, l.sorts.get(k));
-                }
+                l.params.iter().for_each(|(pat, _)| self.scope.bind(pat));
                 self.child(0, &l.body, Role::Other);
             }
             ExprNode::LetCond(pat, of) | ExprNode::Let(pat, of) => {
                 self.child(0, of, Role::Other);
-                let sort = self.scope.sort(of);
-                self.scope.bind(pat, sort.as_ref());
+                self.scope.bind(pat);
                 // These names live on: up to the end of the enclosing `if` or block.
                 self.at = outer;
                 return;
@@ -205,7 +208,7 @@ impl<'a> Finder<'a> {
             ExprNode::Set(place, value) => {
                 self.child(0, place, Role::Place);
                 // A whole right side is replaced together with its assignment, parts of it by themselves.
-                let whole = matches!(value.node, ExprNode::Var(_) | ExprNode::Field(..));
+                let whole = matches!(value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..));
                 self.child(1, value, if whole { Role::Other } else { Role::Value });
             }
             ExprNode::Op(op @ (Op::And | Op::Or), a, b) => {
@@ -251,12 +254,12 @@ impl Role {
 
     /// The role of child `k` of `e`, which has this role.
     fn of_part(self, e: &Expr, k: usize, scope: &Scope<'_>) -> Role {
+        if let Some(Builtin::Function(op)) = scope.builtin(e) {
+            let is_message = matches!((op, k), (FunctionOp::Broadcast, 0) | (FunctionOp::To | FunctionOp::ToAll, 1));
+            return if is_message && matches!(scope.part, Part::Send(_)) { Role::Value } else { Role::Other };
+        }
         match &e.node {
             ExprNode::Variant(..) | ExprNode::Tuple(_) | ExprNode::Struct(..) if matches!(self, Role::Value | Role::Body) => Role::Value,
-            ExprNode::Call(name, _) => match (name.as_str(), k) {
-                ("broadcast", 0) | ("to" | "to_all", 1) if matches!(scope.part, Part::Send(_)) => Role::Value,
-                _ => Role::Other,
-            },
             ExprNode::Block(es) if self == Role::Value && k + 1 == es.len() => Role::Value,
             _ => Role::Other,
         }

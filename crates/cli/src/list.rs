@@ -10,7 +10,8 @@ use heardof_core::Sort;
 use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
 use heardof_core::ir::transfer::{Transfer, transfers};
-use heardof_core::ir::{Algorithm, ExprNode, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::typed::{Constructor, Effects, Typed};
 use serde_json::json;
 
 /// The facts that `list` shows.
@@ -46,12 +47,6 @@ fn facts(a: &Algorithm) -> Facts {
     let named = |kind: &dyn Fn(&SpecKind) -> bool| a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>();
     let safety: Vec<String> = named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
     let (enforced, assumed) = if blocks(a) { (safety, vec![]) } else { (vec![], safety) };
-    let faults = match a.faults.as_ref().map(|f| &f.body) {
-        None => "benign".to_string(),
-        Some(Ok(body)) if body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Byzantine")) => "Byzantine".into(),
-        Some(Ok(body)) if body.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Faults::Value")) => "value".into(),
-        Some(_) => "benign".into(),
-    };
     let parameters = match &a.parameters {
         Sort::Struct(_, fields) => fields.iter().map(|(name, sort)| format!("{name}: {sort}")).collect::<Vec<_>>().join(", "),
         Sort::Unit => String::new(),
@@ -59,7 +54,7 @@ fn facts(a: &Algorithm) -> Facts {
     };
     Facts {
         problems: a.problems.join(", "),
-        faults,
+        faults: fault_model(a).into(),
         rounds: a.rounds.len(),
         parameters,
         constraint: constraint(a),
@@ -70,13 +65,24 @@ fn facts(a: &Algorithm) -> Facts {
     }
 }
 
+/// The worst faults that `faults` can return.
+fn fault_model(a: &Algorithm) -> &'static str {
+    let Ok(typed) = Typed::new(a) else { return "unknown" };
+    if typed.constructs(&typed.faults, Constructor::Byzantine) {
+        "Byzantine"
+    } else if typed.constructs(&typed.faults, Constructor::ValueFaults) {
+        "value"
+    } else if typed.faults.as_ref().is_some_and(|f| f.effects().contains(Effects::NATIVE)) {
+        "unknown"
+    } else {
+        "benign"
+    }
+}
+
 /// Whether the algorithm blocks in every round until it has heard enough. Then its safety predicates are enforced by waiting; otherwise
 /// they are assumed of the network.
 pub(crate) fn blocks(a: &Algorithm) -> bool {
-    a.rounds.iter().all(|r| {
-        let body = r.ready.as_ref().and_then(|f| f.body.as_ref().ok());
-        body.is_some_and(|b| b.any(&|e| matches!(&e.node, ExprNode::Variant(name, _) if name == "Progress::Block")))
-    })
+    Typed::new(a).is_ok_and(|typed| typed.blocks_in_every_round())
 }
 
 pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> {

@@ -1,6 +1,7 @@
 //! Formulas over a system `s`, as the attributes would have read them from Rust.
 
 use heardof_core::ir::{Expr, ExprNode, Lambda, Op, Pat};
+use heardof_core::typed::{Builtin, FunctionOp, Owner, SystemOp, source};
 
 pub fn var(name: &str) -> Expr {
     Expr::new(ExprNode::Var(name.into()))
@@ -8,8 +9,13 @@ pub fn var(name: &str) -> Expr {
 pub fn nat(k: u64) -> Expr {
     Expr::new(ExprNode::Nat(k))
 }
-pub fn method(name: &str, of: Expr, arguments: impl IntoIterator<Item = Expr>) -> Expr {
-    Expr::new(ExprNode::Method(name.into(), Box::new(of), arguments.into_iter().collect()))
+pub fn method(op: impl Into<Builtin>, of: Expr, arguments: impl IntoIterator<Item = Expr>) -> Expr {
+    Expr::new(source::call(op, std::iter::once(of).chain(arguments)))
+}
+/// The operation that [`method`] built. Templates call methods of the system `s` and of options only.
+pub fn operation(e: &Expr) -> Option<Builtin> {
+    let ExprNode::Method(name, receiver, _) = &e.node else { return None };
+    Builtin::find(if receiver.node == s().node { Owner::System } else { Owner::Option }, name)
 }
 pub fn op(op: Op, a: Expr, b: Expr) -> Expr {
     Expr::new(ExprNode::Op(op, Box::new(a), Box::new(b)))
@@ -28,10 +34,10 @@ pub fn not(e: Expr) -> Expr {
     Expr::new(ExprNode::Not(Box::new(e)))
 }
 pub fn implies(a: Expr, b: Expr) -> Expr {
-    Expr::new(ExprNode::Call("implies".into(), vec![a, b]))
+    Expr::new(source::call(FunctionOp::Implies, [a, b]))
 }
 pub fn some(e: Expr) -> Expr {
-    Expr::new(ExprNode::Variant("Some".into(), vec![("0".into(), e)]))
+    Expr::new(source::option(Some(e)))
 }
 /// `|a, b| body`, where a parameter may have its type written on it.
 pub fn lambda(parameters: &[(&str, Option<&str>)], body: Expr) -> Expr {
@@ -42,9 +48,9 @@ pub fn lambda(parameters: &[(&str, Option<&str>)], body: Expr) -> Expr {
 pub fn s() -> Expr {
     var("s")
 }
-/// `s.name()`
-pub fn of_s(name: &str) -> Expr {
-    method(name, s(), [])
+/// `s.op()`
+pub fn of_s(op: SystemOp) -> Expr {
+    method(op, s(), [])
 }
 /// `s[i].field`
 pub fn at(i: Expr, field: &str) -> Expr {
@@ -52,22 +58,22 @@ pub fn at(i: Expr, field: &str) -> Expr {
 }
 /// `s.initially(j).field`
 pub fn first(j: Expr, field: &str) -> Expr {
-    Expr::new(ExprNode::Field(Box::new(method("initially", s(), [j])), field.into()))
+    Expr::new(ExprNode::Field(Box::new(method(SystemOp::Initially, s(), [j])), field.into()))
 }
 /// `s.forall(|i| body)`, `s.exists(|j| body)`, `s.count(|j| body)`
-pub fn over(quantifier: &str, i: &str, body: Expr) -> Expr {
+pub fn over(quantifier: SystemOp, i: &str, body: Expr) -> Expr {
     method(quantifier, s(), [lambda(&[(i, None)], body)])
 }
 /// `s.forall(|i| body)`
 pub fn forall(body: Expr) -> Expr {
-    over("forall", "i", body)
+    over(SystemOp::Forall, "i", body)
 }
 /// `s.forall_pairs(|i, j| body)`
 pub fn pairs(body: Expr) -> Expr {
-    method("forall_pairs", s(), [lambda(&[("i", None), ("j", None)], body)])
+    method(SystemOp::ForallPairs, s(), [lambda(&[("i", None), ("j", None)], body)])
 }
 /// `many * s.count(|j| body) > of * s.n()`
 pub fn more_than((many, of): (u64, u64), j: &str, body: Expr) -> Expr {
     let times = |k: u64, e: Expr| if k == 1 { e } else { op(Op::Mul, nat(k), e) };
-    op(Op::Gt, times(many, over("count", j, body)), times(of, of_s("n")))
+    op(Op::Gt, times(many, over(SystemOp::Count, j, body)), times(of, of_s(SystemOp::N)))
 }

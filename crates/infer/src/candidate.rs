@@ -1,9 +1,11 @@
 //! Candidates at boundaries, and algorithms that have them for invariants.
 
+use crate::build::operation;
 use crate::templates::TEMPLATES;
 use crate::vocabulary::Vocabulary;
 use heardof_core::ir::sorts::{self, SortError};
-use heardof_core::ir::{Algorithm, Boundary, Expr, ExprNode, Function, Speaks, SpecKind, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, Expr, Function, Speaks, SpecKind, SpecText};
+use heardof_core::typed::Effects;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A formula that may be an invariant.
@@ -39,7 +41,7 @@ pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
 /// do the same the cheaper one is taken.
 pub fn cost(formula: &Expr) -> usize {
     let mut cost = 0;
-    formula.walk(&mut |e| cost += if matches!(&e.node, ExprNode::Method(m, ..) if m == "count") { COUNTING } else { 1 });
+    formula.walk(&mut |e| cost += if operation(e).is_some_and(|op| op.effects().contains(Effects::COUNTS)) { COUNTING } else { 1 });
     cost
 }
 

@@ -16,6 +16,7 @@ mod locked;
 use crate::build::{and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var};
 use crate::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
+use heardof_core::typed::{OptionOp, SystemOp};
 
 /// A shape of invariants.
 #[derive(Clone, Copy, Debug)]
@@ -70,15 +71,15 @@ impl Mark<'_> {
     /// That process `i` has done it.
     pub(crate) fn of(self, i: Expr) -> Expr {
         match self {
-            Mark::Holds(option) => method("is_some", at(i, option), []),
+            Mark::Holds(option) => method(OptionOp::IsSome, at(i, option), []),
             Mark::Raised(flag) => at(i, flag),
-            Mark::Stamped(stamp) => eq(at(i, stamp), some(of_s("phase"))),
+            Mark::Stamped(stamp) => eq(at(i, stamp), some(of_s(SystemOp::Phase))),
         }
     }
     /// That it has not.
     pub(crate) fn not_of(self, i: Expr) -> Expr {
         match self {
-            Mark::Holds(option) => method("is_none", at(i, option), []),
+            Mark::Holds(option) => method(OptionOp::IsNone, at(i, option), []),
             mark => not(mark.of(i)),
         }
     }
@@ -110,12 +111,12 @@ fn j() -> Expr {
     var("j")
 }
 fn coordinator() -> Expr {
-    of_s("coordinator")
+    of_s(SystemOp::Coordinator)
 }
 
 /// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value `w`.
 fn option(i: Expr, field: &str, test: Expr) -> Expr {
-    method("is_none_or", at(i, field), [crate::build::lambda(&[("w", None)], test)])
+    method(OptionOp::IsNoneOr, at(i, field), [crate::build::lambda(&[("w", None)], test)])
 }
 
 fn nobody(words: &Vocabulary) -> Vec<Filled> {
@@ -124,7 +125,7 @@ fn nobody(words: &Vocabulary) -> Vec<Filled> {
 
 fn stamped(words: &Vocabulary) -> Vec<Filled> {
     let compared = |stamp: &String, name: &str, than: Op| {
-        let body = forall(crate::build::op(than, at(i(), stamp), some(of_s("phase"))));
+        let body = forall(crate::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
         (format!("{stamp}_{name}"), body)
     };
     words.stamps.iter().flat_map(|stamp| [compared(stamp, "past", Op::Lt), compared(stamp, "not_ahead", Op::Le)]).collect()
@@ -151,7 +152,7 @@ fn also(words: &Vocabulary) -> Vec<Filled> {
 fn own(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for (option, value) in words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x))) {
-        let is = |of: Expr| method("is", at(of, option), [at(i(), value)]);
+        let is = |of: Expr| method(OptionOp::Is, at(of, option), [at(i(), value)]);
         out.push((format!("{option}_is_own_{value}"), forall(implies(Mark::Holds(option).of(i()), is(i())))));
         for mark in marks(words).into_iter().filter(|_| words.coordinator) {
             out.push((format!("{value}_at_{}_is_coordinators_{option}", mark.name()), forall(implies(mark.of(i()), is(coordinator())))));
@@ -188,7 +189,7 @@ fn same(words: &Vocabulary) -> Vec<Filled> {
 }
 
 fn together(words: &Vocabulary) -> Vec<Filled> {
-    let once = |a: Mark<'_>, what: Expr| implies(over("exists", "i", a.of(i())), what);
+    let once = |a: Mark<'_>, what: Expr| implies(over(SystemOp::Exists, "i", a.of(i())), what);
     let marked = couples(words).into_iter().map(|(a, b)| (format!("all_{}_once_{}", b.name(), a.name()), once(a, forall(b.of(i())))));
     let equal = |x: &String| pairs(eq(at(i(), x), at(j(), x)));
     let values =
@@ -201,18 +202,18 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
     if words.binary {
         return unanimous(words, input);
     }
-    let some_input = |test: Expr| over("exists", "j", test);
+    let some_input = |test: Expr| over(SystemOp::Exists, "j", test);
     let values = words.values.iter().map(|x| (format!("{x}_from_inputs"), forall(some_input(eq(at(i(), x), first(j(), input))))));
-    let is = |o: &String| implies(Mark::Holds(o).of(i()), some_input(method("is", at(i(), o), [first(j(), input)])));
+    let is = |o: &String| implies(Mark::Holds(o).of(i()), some_input(method(OptionOp::Is, at(i(), o), [first(j(), input)])));
     let options = words.options.iter().map(|o| (format!("{o}_from_inputs"), forall(is(o))));
     values.chain(options).collect()
 }
 
 /// With two values only, every value held is an input unless all inputs are the same; then all hold that one.
 fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
-    let both = || and([over("exists", "i", first(i(), input)), over("exists", "i", not(first(i(), input)))]);
+    let both = || and([over(SystemOp::Exists, "i", first(i(), input)), over(SystemOp::Exists, "i", not(first(i(), input)))]);
     let or_all = |said: Expr| or(both(), some_value(words, forall(and([eq(first(i(), input), var("v")), said]))));
-    let is = |o: &str| method("is", at(i(), o), [var("v")]);
+    let is = |o: &str| method(OptionOp::Is, at(i(), o), [var("v")]);
     let mut out: Vec<Filled> = vec![];
     for x in &words.values {
         out.push((format!("unanimous_{x}"), or_all(eq(at(i(), x), var("v")))));
@@ -237,7 +238,7 @@ pub(crate) fn share(threshold: (u64, u64)) -> String {
 
 /// `s.exists_value(|v: &V| body)`
 pub(crate) fn some_value(words: &Vocabulary, body: Expr) -> Expr {
-    method("exists_value", crate::build::s(), [crate::build::lambda(&[("v", Some(&format!("&{}", words.value)))], body)])
+    method(SystemOp::ExistsValue, crate::build::s(), [crate::build::lambda(&[("v", Some(&format!("&{}", words.value)))], body)])
 }
 
 #[cfg(test)]

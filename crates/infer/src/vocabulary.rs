@@ -4,7 +4,8 @@
 //! output, the flag `ready`, the stamp `ts`, a coordinator, and the threshold 2·k > n, from its `2 * mailbox.len() > ctx.n()`.
 
 use heardof_core::Sort;
-use heardof_core::ir::{Algorithm, Expr, ExprNode, Field, Op, SpecKind};
+use heardof_core::ir::{Algorithm, Field, Op, SpecKind};
+use heardof_core::typed::{Builtin, Constructor, ContextOp, Effects, Expr, HeardOfOp, Node, SystemOp, Typed};
 
 /// The words of an algorithm.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -32,21 +33,22 @@ pub struct Vocabulary {
 }
 
 impl Vocabulary {
-    /// Reads the rounds, `init` and the safety predicates; no invariant is looked at.
+    /// Reads the rounds, `init` and the safety predicates; no invariant is looked at. An ill-typed algorithm has no words.
     pub fn of(a: &Algorithm) -> Vocabulary {
+        let Ok(typed) = Typed::new(a) else { return Vocabulary::default() };
+        let safety = || typed.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| &s.function);
+        let every_round = || typed.round_functions().chain(safety());
         let generic = a.generics.iter().find(|(_, _, sort)| *sort == a.input);
         let mut words = Vocabulary {
             value: generic.map_or_else(|| a.input.to_string(), |(name, ..)| name.clone()),
             binary: a.input == Sort::Bool,
-            input: input_field(a),
+            input: input_field(&typed),
+            coordinator: typed.visibly_has(every_round(), Effects::COORDINATOR),
             ..Vocabulary::default()
         };
         a.fields.iter().filter(|f| !f.ghost).for_each(|f| words.field(f, &a.input));
-        for body in texts(a) {
-            body.walk(&mut |e| {
-                words.coordinator |= matches!(&e.node, ExprNode::Method(m, ..) if m == "coordinator" || m == "is_coordinator");
-                words.thresholds.extend(threshold(e));
-            });
+        for body in typed.reachable(every_round()) {
+            body.walk(&mut |e| words.thresholds.extend(threshold(e)));
         }
         words.thresholds.sort_unstable();
         words.thresholds.dedup();
@@ -67,21 +69,14 @@ impl Vocabulary {
     }
 }
 
-/// The texts of rounds and of what is known of every round.
-fn texts(a: &Algorithm) -> impl Iterator<Item = &Expr> {
-    let rounds = a.rounds.iter().flat_map(|r| [&r.send, &r.update].into_iter().chain(&r.ready));
-    let safety = a.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| &s.function);
-    rounds.chain(&a.functions).chain(safety).filter_map(|f| f.body.as_ref().ok())
-}
-
 /// The field that `init` sets to its first parameter.
-fn input_field(a: &Algorithm) -> Option<String> {
-    let (parameter, body) = (a.init.params.first()?, a.init.body.as_ref().ok()?);
+fn input_field(typed: &Typed) -> Option<String> {
+    let (parameter, body) = (typed.init.params.first()?, typed.init.body.as_ref().ok()?);
     let mut found = None;
     body.walk(&mut |e| {
-        if let ExprNode::Struct(_, fields, _) = &e.node {
-            let input = fields.iter().find(|(_, e)| matches!(&e.node, ExprNode::Var(v) if v == parameter));
-            found = found.take().or(input.map(|(name, _)| name.clone()));
+        if let Node::Construct(Constructor::Struct(_), fields, _) = &e.node {
+            let input = fields.iter().find(|(_, e)| e.variable() == Some(parameter));
+            found = found.take().or(input.map(|(member, _)| member.name.clone()));
         }
     });
     found
@@ -89,13 +84,15 @@ fn input_field(a: &Algorithm) -> Option<String> {
 
 /// `k * e > m * n` with numbers k and m; either side may come first.
 fn threshold(e: &Expr) -> Option<(u64, u64)> {
-    let ExprNode::Op(op, a, b) = &e.node else { return None };
+    let Node::Op(op, a, b) = &e.node else { return None };
     let (large, small) = match op {
         Op::Gt | Op::Ge => (a, b),
         Op::Lt | Op::Le => (b, a),
         _ => return None,
     };
-    let is_n = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if m == "n");
+    let is_n = |e: &Expr| {
+        matches!(e.node, Node::Builtin(Builtin::Context(ContextOp::N) | Builtin::System(SystemOp::N) | Builtin::HeardOf(HeardOfOp::N), _))
+    };
     // Of the two sides only the one that is not n counts something; `n > k * count` asks the same of the rest.
     match (multiple(large), multiple(small)) {
         ((k, of), (m, n)) | ((m, n), (k, of)) if is_n(n) && !is_n(of) && k > m => Some((k, m)),
@@ -106,7 +103,7 @@ fn threshold(e: &Expr) -> Option<(u64, u64)> {
 /// `k * e` as (k, e).
 fn multiple(e: &Expr) -> (u64, &Expr) {
     match &e.node {
-        ExprNode::Op(Op::Mul, k, of) if let ExprNode::Nat(k) = k.node => (k, of),
+        Node::Op(Op::Mul, k, of) if let Node::Nat(k) = k.node => (k, of),
         _ => (1, e),
     }
 }
@@ -120,12 +117,15 @@ mod tests {
     fn thresholds_are_read_off_guards() {
         let table = [
             ("(op > (op * 3 (method len mailbox)) (op * 2 (method n ctx)))", Some((3, 2))),
-            ("(op < (method n ctx) (op * 2 yes))", Some((2, 1))),
+            ("(op < (method n ctx) (op * (ascribe \"usize\" 2) yes))", Some((2, 1))),
             ("(op >= yes 1)", None),
             ("(op > (method len mailbox) (method n ctx))", None),
         ];
+        let mut algorithm = heardof_core::describe::<heardof_algorithms::OneThirdRule<u8>>().unwrap();
         for (text, expected) in table {
-            assert_eq!(threshold(&parse_expr(text).unwrap()), expected, "{text}");
+            algorithm.rounds[0].update.body = Ok(parse_expr(&format!("(block (let yes (method len mailbox)) {text})")).unwrap());
+            let words = Vocabulary::of(&algorithm);
+            assert_eq!((words.input.as_deref(), words.thresholds), (Some("x"), Vec::from_iter(expected)), "{text}");
         }
     }
 }

@@ -7,6 +7,7 @@ mod values;
 
 use super::scope::Scope;
 use heardof_core::ir::{Expr, ExprNode, Op};
+use heardof_core::typed::Ty;
 
 /// Where a node stands, beside its names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,25 +58,9 @@ fn boxed(node: ExprNode) -> Box<Expr> {
     Box::new(Expr::new(node))
 }
 
-fn var(name: &str) -> Box<Expr> {
-    boxed(ExprNode::Var(name.to_string()))
-}
-
-/// `receiver.name(args)`
-fn ask(receiver: &str, name: &str, args: Vec<Expr>) -> ExprNode {
-    ExprNode::Method(name.to_string(), var(receiver), args)
-}
-
 /// Whether `e` gives no value: it assigns, or does nothing.
-fn is_statement(e: &Expr) -> bool {
-    match &e.node {
-        ExprNode::Unit | ExprNode::Set(..) | ExprNode::Let(..) => true,
-        ExprNode::Method(name, ..) => name == "insert" || name == "remove",
-        ExprNode::Block(es) => es.last().is_none_or(is_statement),
-        ExprNode::If(_, a, b) => is_statement(a) && is_statement(b),
-        ExprNode::Match(_, arms) => arms.iter().all(|arm| is_statement(&arm.body)),
-        _ => false,
-    }
+fn is_statement(e: &Expr, scope: &Scope<'_>) -> bool {
+    scope.ty(e) == Some(&Ty::Unit)
 }
 
 /// The operands of a chain of one connective, left to right.

@@ -1,10 +1,8 @@
-//! What the names in scope stand for and of which sort they are, as far as mutation operators need it.
-//!
-//! Less than [`heardof_core::ir::sorts`], which solves whole algorithms: a sort that is not obvious is `None` and then simply gives
-//! no mutants; what is generated is checked by the real inference.
+//! The variables in scope at a node, and the types and operations that inference found.
 
 use heardof_core::Sort;
-use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pat};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pat};
+use heardof_core::typed::{Builtin, ContextOp, Effects, Resolution, Ty, source};
 
 /// Which function is mutated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,191 +22,121 @@ pub enum Part {
 }
 
 /// The function that is mutated and the names in scope at the node looked at.
-#[derive(Debug)]
+///
+/// Queries take nodes of the original algorithm, not copies.
 pub struct Scope<'a> {
     /// The algorithm.
     pub algorithm: &'a Algorithm,
+    resolution: &'a Resolution<'a>,
     /// Which function.
     pub part: Part,
     /// The function.
     pub function: &'a Function,
-    /// Variables with their sorts, innermost last.
-    pub vars: Vec<(&'a str, Option<Sort>)>,
+    /// The variables, innermost last. Each name is borrowed from the place that binds it.
+    pub vars: Vec<&'a str>,
 }
 
 impl<'a> Scope<'a> {
     /// The scope at the start of a function.
-    pub fn new(algorithm: &'a Algorithm, part: Part, function: &'a Function) -> Self {
-        let sorts = match part {
-            Part::Init => vec![Some(algorithm.input.clone()), None],
-            Part::Halted | Part::Send(_) => vec![Some(algorithm.state.clone()), None],
-            Part::Coordinator => vec![Some(Sort::Phase), Some(Sort::Nat), Some(algorithm.parameters.clone())],
-            Part::Update(_) => vec![Some(algorithm.state.clone()), None, None],
-            Part::Helper(_) => vec![],
-        };
-        let sorts = sorts.into_iter().chain(std::iter::repeat(None));
-        Scope { algorithm, part, function, vars: function.params.iter().map(String::as_str).zip(sorts).collect() }
+    pub fn new(algorithm: &'a Algorithm, resolution: &'a Resolution<'a>, part: Part, function: &'a Function) -> Self {
+        Scope { algorithm, resolution, part, function, vars: function.params.iter().map(String::as_str).collect() }
     }
 
-    /// The name of parameter `k`, if it has one.
-    fn parameter(&self, k: usize) -> Option<&'a str> {
-        self.function.params.get(k).map(String::as_str).filter(|name| *name != "_")
+    /// The variables that can be written here, outermost first, with their types.
+    fn visible(&self) -> impl Iterator<Item = (&'a str, &'a Ty)> {
+        let unshadowed = self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !self.vars[k + 1..].contains(name));
+        unshadowed.filter_map(|(_, name)| Some((*name, self.resolution.bound(name)?)))
     }
 
-    /// The name of the process state.
-    pub fn process(&self) -> Option<&'a str> {
-        match self.part {
-            Part::Send(_) | Part::Update(_) | Part::Halted => self.parameter(0),
-            _ => None,
-        }
+    /// The state of the process, if it can be written here.
+    fn process(&self) -> Option<&'a str> {
+        let first = self.function.params.first().filter(|_| matches!(self.part, Part::Send(_) | Part::Update(_) | Part::Halted))?;
+        self.visible().map(|(name, _)| name).find(|name| std::ptr::eq(*name, first.as_str()))
     }
 
-    /// The name of the mailbox.
-    pub fn mailbox(&self) -> Option<&'a str> {
-        if let Part::Update(_) = self.part { self.parameter(1) } else { None }
+    /// Whether `e` is the state of the process.
+    pub fn is_process(&self, e: &Expr) -> bool {
+        matches!(&e.unascribed().node, ExprNode::Var(name) if Some(name.as_str()) == self.process())
     }
 
-    /// The name of the context.
-    pub fn context(&self) -> Option<&'a str> {
-        match self.part {
-            Part::Update(_) => self.parameter(2),
-            Part::Send(_) | Part::Init => self.parameter(1),
-            _ => None,
-        }
+    /// Whether the mailbox `e` is a parameter of the function, and not one that the function computed.
+    pub fn is_received(&self, e: &Expr) -> bool {
+        let ExprNode::Var(name) = &e.unascribed().node else { return false };
+        self.vars.iter().rposition(|var| var == name).is_some_and(|k| k < self.function.params.len())
     }
 
-    /// Whether `e` is the variable called `name`.
-    pub fn is(e: &Expr, name: Option<&str>) -> bool {
-        matches!(&e.node, ExprNode::Var(v) if Some(v.as_str()) == name)
+    /// A call of `op` on the context, if there is one here.
+    pub fn context(&self, op: ContextOp) -> Option<Expr> {
+        let (name, _) = self.visible().find(|(_, ty)| **ty == Ty::Context)?;
+        Some(Expr::new(source::call(op, [variable(name)])))
     }
 
-    /// The sort of messages of the round.
-    pub fn message(&self) -> Option<&'a Sort> {
-        match self.part {
-            Part::Send(k) | Part::Update(k) => Some(&self.algorithm.rounds[k].message),
-            _ => None,
-        }
+    /// The type of an expression.
+    pub fn ty(&self, e: &Expr) -> Option<&'a Ty> {
+        self.resolution.ty(e)
     }
 
-    /// The sort of an expression, where it is obvious.
+    /// The sort of an expression that is a value.
     pub fn sort(&self, e: &Expr) -> Option<Sort> {
-        match &e.node {
-            ExprNode::Nat(_) => Some(Sort::Nat),
-            ExprNode::Bool(_) | ExprNode::Not(_) | ExprNode::LetCond(..) => Some(Sort::Bool),
-            ExprNode::Unit => Some(Sort::Unit),
-            ExprNode::Var(name) => self.vars.iter().rev().find(|(n, _)| n == name).and_then(|(_, s)| s.clone()),
-            ExprNode::Field(of, name) => match self.sort(of)? {
-                Sort::Struct(_, fields) => fields.into_iter().find(|(n, _)| n == name).map(|(_, s)| s),
-                Sort::Tuple(sorts) => sorts.into_iter().nth(name.parse().ok()?),
-                _ => None,
-            },
-            ExprNode::Op(op, ..) => Some(match op {
-                Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem => Sort::Nat,
-                _ => Sort::Bool,
-            }),
-            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-                ("Some", [(_, e)]) => Some(Sort::Option(Box::new(self.sort(e)?))),
-                _ => None,
-            },
-            ExprNode::Tuple(es) => es.iter().map(|e| self.sort(e)).collect::<Option<_>>().map(Sort::Tuple),
-            ExprNode::If(_, a, b) => self.sort(a).or_else(|| self.sort(b)),
-            ExprNode::Method(name, of, _) if Scope::is(of, self.context()) => self.of_context(name),
-            ExprNode::Method(name, of, _) if Scope::is(of, self.mailbox()) => self.of_mailbox(name),
-            ExprNode::Method(name, ..) => match name.as_str() {
-                "is_some" | "is_none" | "is" | "is_some_and" | "is_none_or" | "contains" | "is_subset" | "is_first" => Some(Sort::Bool),
-                "len" | "number" | "index" => Some(Sort::Nat),
-                "rotate" | "rotate_from" | "successor" => Some(Sort::Pid),
-                _ => None,
-            },
-            _ => None,
-        }
+        self.resolution.sort(self.ty(e)?)
     }
 
-    fn of_context(&self, name: &str) -> Option<Sort> {
-        Some(match name {
-            "id" | "coordinator" => Sort::Pid,
-            "n" | "round" => Sort::Nat,
-            "phase" => Sort::Phase,
-            "is_coordinator" | "coin" => Sort::Bool,
-            "parameters" => self.algorithm.parameters.clone(),
-            _ => return None,
-        })
+    /// The built-in operation that an expression calls.
+    pub fn builtin(&self, e: &Expr) -> Option<Builtin> {
+        self.resolution.builtin(e.unascribed())
     }
 
-    fn of_mailbox(&self, name: &str) -> Option<Sort> {
-        Some(match name {
-            "len" | "count" => Sort::Nat,
-            "is_empty" | "any" | "all" => Sort::Bool,
-            name if chooses_message(name) => Sort::Option(Box::new(self.message()?.clone())),
-            "mean_ranked" => Sort::Option(Box::new(Sort::Nat)),
-            _ => return None,
-        })
+    /// The place that `e` itself assigns or changes.
+    pub fn assigned<'e>(&self, e: &'e Expr) -> Option<&'e Expr> {
+        let changes =
+            matches!(e.node, ExprNode::Set(..)) || self.resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ASSIGNS));
+        changes.then(|| e.children()[0].unascribed())
+    }
+
+    /// Whether `e` is `Some(..)`.
+    pub fn is_some(&self, e: &Expr) -> bool {
+        matches!((&e.unascribed().node, self.ty(e)), (ExprNode::Variant(_, fields), Some(Ty::Option(_))) if !fields.is_empty())
     }
 
     /// Brings the names of a pattern into scope.
-    pub fn bind(&mut self, pat: &'a Pat, sort: Option<&Sort>) {
+    pub fn bind(&mut self, pat: &'a Pat) {
         match pat {
             Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
-            Pat::Bind(name) => self.vars.push((name, sort.cloned())),
+            Pat::Bind(name) => self.vars.push(name),
             Pat::At(name, pat) => {
-                self.vars.push((name, sort.cloned()));
-                self.bind(pat, sort);
+                self.vars.push(name);
+                self.bind(pat);
             }
-            Pat::Or(pats) => pats.iter().take(1).for_each(|p| self.bind(p, sort)),
-            Pat::Tuple(pats) => {
-                let sorts = if let Some(Sort::Tuple(sorts)) = sort { sorts.as_slice() } else { &[] };
-                pats.iter().enumerate().for_each(|(k, p)| self.bind(p, sorts.get(k)));
-            }
-            Pat::Variant(name, fields) => {
-                let inner = match sort {
-                    Some(Sort::Option(inner)) if name == "Some" => Some(&**inner),
-                    _ => None,
-                };
-                fields.iter().for_each(|(_, p)| self.bind(p, inner));
-            }
-            Pat::Struct(_, fields) => {
-                let of = |f: &str| match sort {
-                    Some(Sort::Struct(_, known)) => known.iter().find(|(n, _)| *n == f).map(|(_, s)| s),
-                    _ => None,
-                };
-                fields.iter().for_each(|(f, p)| self.bind(p, of(f)));
-            }
+            Pat::Or(pats) => pats.iter().take(1).for_each(|p| self.bind(p)),
+            Pat::Tuple(pats) => pats.iter().for_each(|p| self.bind(p)),
+            Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, p)| self.bind(p)),
         }
     }
 
     /// Expressions of sort `wanted` that can be written here: variables, fields of the state, numbers and process ids of the context.
     pub fn candidates(&self, wanted: &Sort) -> Vec<ExprNode> {
-        let boxed = |node| Box::new(Expr::new(node));
-        let var = |name: &str| ExprNode::Var(name.to_string());
-        let mut found = vec![];
-        let shadowed = |k: usize| self.vars[k + 1..].iter().any(|(n, _)| *n == self.vars[k].0);
-        for (k, (name, sort)) in self.vars.iter().enumerate() {
-            if sort.as_ref() == Some(wanted) && *name != "_" && !shadowed(k) {
-                found.push(var(name));
-            }
-        }
+        let fits = self.visible().filter(|(_, ty)| self.resolution.sort(ty).as_ref() == Some(wanted));
+        let mut found: Vec<ExprNode> = fits.map(|(name, _)| variable(name).node).collect();
         if let Some(p) = self.process() {
             let fields = self.algorithm.fields.iter().filter(|f| f.sort == *wanted && !f.ghost);
-            found.extend(fields.map(|f| ExprNode::Field(boxed(var(p)), f.name.to_string())));
+            found.extend(fields.map(|f| ExprNode::Field(Box::new(variable(p)), f.name.to_string())));
         }
-        if let Some(ctx) = self.context() {
-            let ask = |name: &str| ExprNode::Method(name.to_string(), boxed(var(ctx)), vec![]);
-            if let Sort::Struct(_, fields) = &self.algorithm.parameters {
-                let fields = fields.iter().filter(|(_, s)| s == wanted);
-                found.extend(fields.map(|(name, _)| ExprNode::Field(boxed(ask("parameters")), name.to_string())));
-            }
-            found.extend(match wanted {
-                Sort::Nat => vec![ask("n"), ask("round")],
-                Sort::Pid => vec![ask("id")],
-                Sort::Phase => vec![ask("phase")],
-                _ => vec![],
-            });
+        if let (Some(parameters), Sort::Struct(_, fields)) = (self.context(ContextOp::Parameters), &self.algorithm.parameters) {
+            let fields = fields.iter().filter(|(_, sort)| sort == wanted);
+            found.extend(fields.map(|(name, _)| ExprNode::Field(Box::new(parameters.clone()), name.to_string())));
         }
+        let queries: &[ContextOp] = match wanted {
+            Sort::Nat => &[ContextOp::N, ContextOp::Round],
+            Sort::Pid => &[ContextOp::Id],
+            Sort::Phase => &[ContextOp::Phase],
+            _ => &[],
+        };
+        found.extend(queries.iter().filter_map(|op| Some(self.context(*op)?.node)));
         found
     }
 }
 
-/// Whether this operation on mailboxes returns one of the messages, if any.
-pub(super) fn chooses_message(name: &str) -> bool {
-    matches!(name, "from" | "min" | "max" | "most_often" | "ranked" | "max_by_key" | "pick")
+/// The variable with this name.
+pub(super) fn variable(name: &str) -> Expr {
+    Expr::new(ExprNode::Var(name.to_string()))
 }

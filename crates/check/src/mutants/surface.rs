@@ -1,74 +1,125 @@
-//! Expressions in a Rust-like notation, for descriptions of mutants: `3 * mailbox.len() > 2 * ctx.n()`.
+//! Prints the source IR as Rust, for descriptions of mutants and for inferred invariants: `3 * mailbox.len() > 2 * ctx.n()`.
+//!
+//! Written types are omitted.
 
-use heardof_core::ir::{Expr, ExprNode, Pat};
+use heardof_core::ir::{Expr, ExprNode, Lambda, Pat};
+use heardof_core::typed::{Builtin, Owner, Parameter, Type};
 
-/// `e` as Rust would have it, on one line.
+/// `e` as Rust would have it, on one line, without references.
 pub fn surface(e: &Expr) -> String {
-    at(e, 0)
+    with_references(e, 0, &|_| None)
 }
 
-fn at(e: &Expr, outer: u8) -> String {
-    match &e.node {
-        ExprNode::Nat(k) => k.to_string(),
-        ExprNode::Bool(b) => b.to_string(),
-        ExprNode::Unit => "()".into(),
-        ExprNode::Var(name) => name.clone(),
-        ExprNode::Field(of, name) => format!("{}.{name}", at(of, 7)),
-        ExprNode::Index(s, i) => format!("{}[{}]", at(s, 7), at(i, 0)),
-        ExprNode::Call(name, args) => format!("{name}({})", list(args)),
-        ExprNode::Method(name, of, args) => format!("{}.{name}({})", at(of, 7), list(args)),
-        ExprNode::Op(op, a, b) => {
-            let own = op.strength();
-            // A right operand of the same strength needs brackets, a left one does not.
-            let text = format!("{} {} {}", at(a, own), op.symbol(), at(b, own + 1));
-            if own < outer { format!("({text})") } else { text }
-        }
-        ExprNode::Not(e) => format!("!{}", at(e, 6)),
-        ExprNode::Lambda(l) => {
-            let params: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
-            format!("|{}| {}", params.join(", "), at(&l.body, 0))
-        }
-        ExprNode::Struct(name, fields, base) => {
-            let fields = fields.iter().map(|(f, e)| format!("{f}: {}", at(e, 0)));
-            let base = base.iter().map(|b| format!("..{}", at(b, 0)));
-            format!("{name} {{ {} }}", fields.chain(base).collect::<Vec<_>>().join(", "))
-        }
-        ExprNode::Variant(name, fields) => match fields.first() {
-            None => name.clone(),
-            Some((first, _)) if first == "0" => format!("{name}({})", list(fields.iter().map(|(_, e)| e))),
-            Some(_) => {
-                let fields: Vec<String> = fields.iter().map(|(f, e)| format!("{f}: {}", at(e, 0))).collect();
-                format!("{name} {{ {} }}", fields.join(", "))
+/// `e` as the operand of an operator of this [strength](heardof_core::ir::Op::strength), with the `&`, `*` and `as_ref` that the IR erases.
+/// They follow from the signatures of the operations, which `operation` supplies for each method call.
+pub fn with_references(e: &Expr, strength: u8, operation: &dyn Fn(&Expr) -> Option<Builtin>) -> String {
+    Printer { operation, references: vec![] }.at(e, strength)
+}
+
+#[derive(Clone)]
+struct Printer<'a> {
+    operation: &'a dyn Fn(&Expr) -> Option<Builtin>,
+    /// The variables in scope that are references.
+    references: Vec<String>,
+}
+
+impl Printer<'_> {
+    fn at(&self, e: &Expr, outer: u8) -> String {
+        let e = e.unascribed();
+        match &e.node {
+            ExprNode::Nat(k) => k.to_string(),
+            ExprNode::Bool(b) => b.to_string(),
+            ExprNode::Unit => "()".into(),
+            ExprNode::Var(name) if self.references.contains(name) => format!("*{name}"),
+            ExprNode::Var(name) => name.clone(),
+            ExprNode::Field(of, name) => format!("{}.{name}", self.at(of, 7)),
+            ExprNode::Index(s, i) => format!("{}[{}]", self.at(s, 7), self.at(i, 0)),
+            ExprNode::Call(name, args) => format!("{name}({})", self.list(args)),
+            ExprNode::Method(name, of, args) => match (self.operation)(e) {
+                Some(op) => self.method(op, of, args),
+                None => format!("{}.{name}({})", self.at(of, 7), self.list(args)),
+            },
+            ExprNode::Op(op, a, b) => {
+                let own = op.strength();
+                // A right operand of the same strength needs brackets, a left one does not.
+                let text = format!("{} {} {}", self.at(a, own), op.symbol(), self.at(b, own + 1));
+                if own < outer { format!("({text})") } else { text }
             }
-        },
-        ExprNode::Tuple(es) => format!("({})", list(es)),
-        ExprNode::If(c, a, b) if b.node == ExprNode::Unit => format!("if {} {}", at(c, 0), body(a)),
-        ExprNode::If(c, a, b) if matches!(b.node, ExprNode::If(..)) => format!("if {} {} else {}", at(c, 0), body(a), at(b, 0)),
-        ExprNode::If(c, a, b) => format!("if {} {} else {}", at(c, 0), body(a), body(b)),
-        ExprNode::LetCond(p, e) => format!("let {} = {}", pattern(p), at(e, 3)),
-        ExprNode::Match(of, arms) => {
-            let arm = |arm: &heardof_core::ir::Arm| {
-                let guard = arm.guard.as_ref().map_or(String::new(), |g| format!(" if {}", at(g, 0)));
-                format!("{}{guard} => {}", pattern(&arm.pat), at(&arm.body, 0))
-            };
-            format!("match {} {{ {} }}", at(of, 0), arms.iter().map(arm).collect::<Vec<_>>().join(", "))
+            ExprNode::Not(e) => format!("!{}", self.at(e, 6)),
+            ExprNode::Lambda(l) => {
+                let params: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
+                format!("|{}| {}", params.join(", "), self.at(&l.body, 0))
+            }
+            ExprNode::Struct(name, fields, base) => {
+                let fields = fields.iter().map(|(f, e)| format!("{f}: {}", self.at(e, 0)));
+                let base = base.iter().map(|b| format!("..{}", self.at(b, 0)));
+                format!("{name} {{ {} }}", fields.chain(base).collect::<Vec<_>>().join(", "))
+            }
+            ExprNode::Variant(name, fields) => match fields.first() {
+                None => name.clone(),
+                Some((first, _)) if first == "0" => format!("{name}({})", self.list(fields.iter().map(|(_, e)| e))),
+                Some(_) => {
+                    let fields: Vec<String> = fields.iter().map(|(f, e)| format!("{f}: {}", self.at(e, 0))).collect();
+                    format!("{name} {{ {} }}", fields.join(", "))
+                }
+            },
+            ExprNode::Tuple(es) => format!("({})", self.list(es)),
+            ExprNode::If(c, a, b) if b.node == ExprNode::Unit => format!("if {} {}", self.at(c, 0), self.body(a)),
+            ExprNode::If(c, a, b) if matches!(b.node, ExprNode::If(..)) => {
+                format!("if {} {} else {}", self.at(c, 0), self.body(a), self.at(b, 0))
+            }
+            ExprNode::If(c, a, b) => format!("if {} {} else {}", self.at(c, 0), self.body(a), self.body(b)),
+            ExprNode::LetCond(p, e) => format!("let {} = {}", pattern(p), self.at(e, 3)),
+            ExprNode::Match(of, arms) => {
+                let arm = |arm: &heardof_core::ir::Arm| {
+                    let guard = arm.guard.as_ref().map_or(String::new(), |g| format!(" if {}", self.at(g, 0)));
+                    format!("{}{guard} => {}", pattern(&arm.pat), self.at(&arm.body, 0))
+                };
+                format!("match {} {{ {} }}", self.at(of, 0), arms.iter().map(arm).collect::<Vec<_>>().join(", "))
+            }
+            ExprNode::Block(_) => self.body(e),
+            ExprNode::Let(p, e) => format!("let {} = {};", pattern(p), self.at(e, 0)),
+            ExprNode::Set(place, e) => format!("{} = {};", self.at(place, 0), self.at(e, 0)),
         }
-        ExprNode::Block(_) => body(e),
-        ExprNode::Let(p, e) => format!("let {} = {};", pattern(p), at(e, 0)),
-        ExprNode::Set(place, e) => format!("{} = {};", at(place, 0), at(e, 0)),
     }
-}
 
-fn list<'e>(es: impl IntoIterator<Item = &'e Expr>) -> String {
-    es.into_iter().map(|e| at(e, 0)).collect::<Vec<_>>().join(", ")
-}
+    /// A built-in method, with the references that its signature requires.
+    fn method(&self, op: Builtin, receiver: &Expr, args: &[Expr]) -> String {
+        let parameters = op.signature().parameters;
+        // An option is borrowed, so that its closure does not move the value out of the state.
+        let borrows = op.owner() == Owner::Option && parameters.iter().any(|parameter| matches!(parameter, Parameter::Closure(..)));
+        let argument = |(k, arg): (usize, &Expr)| match (parameters.get(k), &arg.node) {
+            (Some(Parameter::Arg(Type::Ref(_))), ExprNode::Var(name)) if self.references.contains(name) => name.clone(),
+            (Some(Parameter::Arg(Type::Ref(_))), _) => format!("&{}", self.at(arg, 6)),
+            (Some(Parameter::Closure(types, _)), ExprNode::Lambda(closure)) => self.closure(closure, types, borrows),
+            _ => self.at(arg, 0),
+        };
+        let args: Vec<String> = args.iter().enumerate().map(argument).collect();
+        format!("{}{}.{}({})", self.at(receiver, 7), if borrows { ".as_ref()" } else { "" }, op.name(), args.join(", "))
+    }
 
-/// `{ a; b }`
-fn body(e: &Expr) -> String {
-    match &e.node {
-        ExprNode::Unit => "{}".into(),
-        ExprNode::Block(es) => format!("{{ {} }}", es.iter().map(|e| at(e, 0)).collect::<Vec<_>>().join(" ")),
-        _ => format!("{{ {} }}", at(e, 0)),
+    fn closure(&self, closure: &Lambda, types: &[Type], is_borrowed: bool) -> String {
+        let (mut inner, mut params) = (self.clone(), vec![]);
+        for ((p, written), ty) in closure.params.iter().zip(types) {
+            let name = pattern(p);
+            inner.references.retain(|outer| *outer != name);
+            inner.references.extend((is_borrowed || matches!(ty, Type::Ref(_))).then(|| name.clone()));
+            params.push(written.as_ref().map_or(name.clone(), |written| format!("{name}: {written}")));
+        }
+        format!("|{}| {}", params.join(", "), inner.at(&closure.body, 0))
+    }
+
+    fn list<'e>(&self, es: impl IntoIterator<Item = &'e Expr>) -> String {
+        es.into_iter().map(|e| self.at(e, 0)).collect::<Vec<_>>().join(", ")
+    }
+
+    /// `{ a; b }`
+    fn body(&self, e: &Expr) -> String {
+        match &e.node {
+            ExprNode::Unit => "{}".into(),
+            ExprNode::Block(es) => format!("{{ {} }}", es.iter().map(|e| self.at(e, 0)).collect::<Vec<_>>().join(" ")),
+            _ => format!("{{ {} }}", self.at(e, 0)),
+        }
     }
 }
 
@@ -112,6 +163,7 @@ mod tests {
             ("(match o (arm (pv Some ((0 v))) g v) (arm _ (variant None ())))", "match o { Some(v) if g => v, _ => None }"),
             ("(block (let k 1) (set (field p x) (tuple k (unit))))", "{ let k = 1; p.x = (k, ()); }"),
             ("(struct Self ((x input) (d (variant Some ((0 (struct Q ((a 1)) q)))))))", "Self { x: input, d: Some(Q { a: 1, ..q }) }"),
+            ("(op * (ascribe \"u8\" (op + a 1)) b)", "(a + 1) * b"),
             ("(call to q (index s i))", "to(q, s[i])"),
         ];
         for (text, expected) in table {

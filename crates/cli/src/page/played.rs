@@ -1,7 +1,7 @@
 //! Example runs for pictures: an algorithm under many faults, and under none.
 
 use super::story::Run;
-use super::tell::{Given, Part, Teller, asks, texts};
+use super::tell::{Given, Part, Teller, rounds_read, texts};
 use heardof_check::fault::size;
 use heardof_core::datum::Datum;
 use heardof_core::heard_of::HeardOfData;
@@ -9,6 +9,7 @@ use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
+use heardof_core::typed::Effects;
 use heardof_core::{Bounds, Map, Pid, Set};
 use heardof_sim::Chance;
 
@@ -73,7 +74,7 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
         teller.run.processes[p.index()].byzantine = follows.is_none();
         teller.states[p.index()] = follows;
     }
-    let tosses = asks(machine.algorithm(), &["coin"]);
+    let tosses = rounds_read(machine.algorithm(), Effects::COIN);
     let ends = terminates(machine.algorithm());
     let most = if ends { MOST } else { ENOUGH + bad };
     for number in 0..most {

@@ -6,10 +6,11 @@
 use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
-use heardof_core::ir::{Algorithm, Expr, ExprNode};
+use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
 use heardof_core::trace::{self, Trace};
+use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Map, Phase, Pid, Set, Sort};
 use std::cell::Cell;
 
@@ -137,16 +138,9 @@ pub(super) fn texts(state: Option<&Datum>) -> State {
     }
 }
 
-/// Whether the rounds read the coordinator.
-fn led(a: &Algorithm) -> bool {
-    asks(a, &["coordinator", "is_coordinator"])
-}
-
-/// Whether the rounds call one of these methods.
-pub(super) fn asks(a: &Algorithm, methods: &[&str]) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(m, ..) if methods.contains(&m.as_str()));
-    let rounds = a.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready));
-    rounds.chain(&a.functions).any(|function| function.body.as_ref().is_ok_and(|body| body.any(&asks)))
+/// Whether the source of the rounds, or of their helpers, has one of these effects.
+pub(super) fn rounds_read(a: &Algorithm, effects: Effects) -> bool {
+    Typed::new(a).is_ok_and(|typed| typed.visibly_has(typed.round_functions(), effects))
 }
 
 pub(super) struct Teller<'a> {
@@ -165,7 +159,7 @@ impl<'a> Teller<'a> {
         let fields = a.fields.iter().map(|field| Field { name: field.name.into(), output: field.output }).collect();
         let processes = states.iter().map(|state| Process { start: texts(state.as_ref()), ..Process::default() }).collect();
         let run = Run { fields, processes, ..Run::default() };
-        Teller { machine, n, parameters, led: led(a), states, run }
+        Teller { machine, n, parameters, led: rounds_read(a, Effects::COORDINATOR), states, run }
     }
 
     pub(super) fn moment<'m>(&self, id: Pid, round: usize, coin: Option<bool>, request: Option<&'m Datum>) -> Result<Moment<'m>, Stuck>

@@ -3,7 +3,7 @@
 //! [`explain`] prints a whole algorithm from its text: state, initialization, `S_p^r` and `T_p^r` of every round, communication
 //! predicates, properties, invariants and the ladder of progress. [`explain_expr`] prints one formula, for reports.
 //!
-//! `formula` and `methods` print expressions, `steps` functions of the process, `sections` the specification, `layout` breaks lines.
+//! `formula` and `calls` print expressions, `steps` functions of the process, `sections` the specification, `layout` breaks lines.
 //!
 //! Worked example: the update of One-Third Rule is printed as
 //!
@@ -15,13 +15,15 @@
 //!         x_p := v
 //! ```
 
+mod calls;
 mod formula;
 mod layout;
-mod methods;
 mod sections;
 mod steps;
 
-use super::{Algorithm, Expr, ExprNode, Function, Round, SpecKind, SpecText};
+use super::sorts::SortError;
+use super::typed::{self, Constructor, Effects, Function, Node, Resolution, Ty, Typed};
+use super::{Algorithm, Expr, ExprNode, Round, Speaks, SpecKind, SpecText};
 use crate::datum::Sort;
 use formula::{Level, Meaning, Notation, symbol};
 use layout::{cat, text};
@@ -32,17 +34,21 @@ const WIDTH: usize = 110;
 /// Columns of one step of indentation.
 const INDENT: usize = 4;
 
-/// The algorithm and its specification in the papers' notation.
+/// The algorithm and its specification in the papers' notation, or the type error if it is ill-typed.
 pub fn explain(algorithm: &Algorithm) -> String {
+    let typed = &match Typed::new(algorithm) {
+        Ok(typed) => typed,
+        Err(error) => return format!("Algorithm {} ({}) has a type error: {error}\n", algorithm.type_name, algorithm.name),
+    };
     let mut listing = Listing::default();
-    header(&mut listing, algorithm);
-    state(&mut listing, algorithm);
-    initialization(&mut listing, algorithm);
-    for k in 0..algorithm.rounds.len() {
-        round(&mut listing, algorithm, k);
+    header(&mut listing, typed);
+    state(&mut listing, typed);
+    initialization(&mut listing, typed);
+    for k in 0..typed.rounds.len() {
+        round(&mut listing, typed, k);
     }
-    sections::specification(&mut listing, algorithm);
-    sections::definitions(&mut listing, algorithm);
+    sections::specification(&mut listing, typed);
+    sections::definitions(&mut listing, typed);
     sections::legend(&mut listing);
     listing.out
 }
@@ -58,14 +64,47 @@ pub enum Place<'a> {
     Anywhere,
 }
 
-/// One expression of the text in the papers' notation, on one line.
+/// One expression of the text in the papers' notation, on one line. It may have free variables. If one of its calls cannot be resolved,
+/// it is printed in the form of [`text`](super::text).
 pub fn explain_expr(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> String {
-    let notation = match place {
-        Place::Spec(spec) => of_spec(algorithm, spec),
-        Place::Round(round) => of_update(algorithm, round, &round.update),
-        Place::Anywhere => Notation::new(algorithm, vec![]),
+    fragment(algorithm, place, e).unwrap_or_else(|_| super::text::print(e))
+}
+
+fn fragment(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> Result<String, SortError> {
+    let (names, types) = match place {
+        Place::Spec(spec) => (spec.function.params.as_slice(), parameter_types(algorithm, spec)?),
+        Place::Round(round) => {
+            (round.update.params.as_slice(), vec![Ty::of(&algorithm.state), Ty::Mailbox(Box::new(Ty::of(&round.message))), Ty::Context])
+        }
+        Place::Anywhere => ([].as_slice(), vec![]),
     };
-    notation.at(e, Level::Any).flat()
+    let (mut params, types): (Vec<String>, Vec<Ty>) = names.iter().cloned().zip(types).unzip();
+    // Every other variable becomes a further parameter, which a binding inside the expression shadows.
+    e.walk(&mut |e| match &e.node {
+        ExprNode::Var(name) if !params.contains(name) => params.push(name.clone()),
+        _ => {}
+    });
+    let typed = &Typed::with_fragment(algorithm, &super::Function { name: String::new(), params, body: Ok(e.clone()) }, types)?;
+    let function = typed.helpers.last().expect("the fragment is the last helper");
+    let notation = match place {
+        Place::Spec(spec) => of_spec(typed, spec, function),
+        Place::Round(round) => match typed.rounds.iter().find(|known| known.name == round.name) {
+            Some(round) => of_update(typed, round, &round.update).with(function.params.iter().cloned().zip([process(), Meaning::Mailbox])),
+            None => Notation::inside(typed, function, [process(), Meaning::Mailbox]),
+        },
+        Place::Anywhere => Notation::inside(typed, function, []),
+    };
+    Ok(sections::function_body(&notation, function).flat())
+}
+
+/// The types of the parameters of a specification function.
+fn parameter_types(algorithm: &Algorithm, spec: &SpecText) -> Result<Vec<Ty>, SortError> {
+    let Some(helper) = algorithm.spec(&spec.name).filter(|known| known.kind == SpecKind::Helper) else {
+        return Ok(super::sorts::spec_parameters(spec.speaks, &Ty::of(&algorithm.parameters)));
+    };
+    let resolution = Resolution::of(algorithm)?;
+    // An unknown belongs to one run of inference.
+    Ok(helper.function.params.iter().map_while(|name| resolution.bound(name).filter(|ty| !ty.has_unknowns()).cloned()).collect())
 }
 
 /// Round `k` of the phase as a number of the papers: `4φ + 1`.
@@ -76,26 +115,18 @@ fn round_number(algorithm: &Algorithm, k: usize) -> String {
     }
 }
 
-/// The names of the parameters of a function, each with what it stands for.
-fn scope<const N: usize>(f: &Function, meanings: [Meaning; N]) -> Vec<(String, Meaning)> {
-    f.params.iter().cloned().zip(meanings).collect()
-}
-
 fn process() -> Meaning {
     Meaning::State("", "p".into())
 }
 
-fn of_send<'a>(algorithm: &'a Algorithm, round: &Round) -> Notation<'a> {
-    Notation::new(algorithm, scope(&round.send, [process(), Meaning::Context]))
-}
-
-fn of_update<'a>(algorithm: &'a Algorithm, round: &Round, f: &Function) -> Notation<'a> {
-    let mut notation = Notation::new(algorithm, scope(f, [process(), Meaning::Mailbox, Meaning::Context]));
+/// The notation inside `update` or `ready` of a round.
+fn of_update<'a>(typed: &'a Typed, round: &typed::Round, f: &Function) -> Notation<'a> {
+    let mut notation = Notation::inside(typed, f, [process(), Meaning::Mailbox]);
     notation.components = components(round);
     if let Ok(body) = &f.body {
         let mut places = vec![];
         body.walk(&mut |e| {
-            if let ExprNode::Set(place, _) = &e.node {
+            if let Node::Set(place, _) = &e.node {
                 places.push(notation.at(place, Level::Any).flat());
             }
         });
@@ -105,15 +136,15 @@ fn of_update<'a>(algorithm: &'a Algorithm, round: &Round, f: &Function) -> Notat
 }
 
 /// The components of a message, called as the fields that are sent: ⟨x, ts⟩ for `(p.x, p.ts)`.
-fn components(round: &Round) -> Vec<String> {
+fn components(round: &typed::Round) -> Vec<String> {
     let mut found = vec![];
     if let Ok(body) = &round.send.body {
         body.walk(&mut |e| {
-            if let ExprNode::Call(_, args) = &e.node
-                && let Some(ExprNode::Tuple(parts)) = args.last().map(|m| &m.node)
+            if let (Node::Builtin(_, args), Ty::Outbox(_)) = (&e.node, &e.ty)
+                && let Some(Node::Tuple(parts)) = args.last().map(|m| &m.node)
             {
                 let names = parts.iter().enumerate().map(|(k, part)| match &part.node {
-                    ExprNode::Field(_, name) => name.clone(),
+                    Node::Field(_, member) => member.name.clone(),
                     _ => k.to_string(),
                 });
                 found = names.collect();
@@ -123,34 +154,29 @@ fn components(round: &Round) -> Vec<String> {
     found
 }
 
-/// What the parameters of a specification function stand for, by its kind.
-fn of_spec<'a>(algorithm: &'a Algorithm, spec: &SpecText) -> Notation<'a> {
-    const HEARD_ONLY: [&str; 7] = ["of", "safe", "secure_kernel", "kernel_before", "uniform", "min_len", "coin"];
-    let f = &spec.function;
-    let first_is_heard = f.body.as_ref().is_ok_and(|body| {
-        body.any(&|e| match &e.node {
-            ExprNode::Method(name, of, _) => {
-                HEARD_ONLY.contains(&name.as_str()) && matches!(&of.node, ExprNode::Var(v) if Some(v) == f.params.first())
-            }
-            _ => false,
-        })
-    });
-    let meanings = match (&spec.kind, f.params.len()) {
-        (SpecKind::Resilience, _) => [Meaning::Term("n".into()), Meaning::Parameters],
-        (SpecKind::Safety | SpecKind::Liveness { .. }, 2) if !first_is_heard => [Meaning::System(""), Meaning::Heard("")],
-        (SpecKind::Safety | SpecKind::Liveness { .. }, _) => [Meaning::Heard(""), Meaning::Heard("′")],
-        _ => [Meaning::System(""), Meaning::System("′")],
-    };
-    Notation::new(algorithm, scope(f, meanings))
+/// The notation inside `f`, which has the parameters of `spec`.
+fn of_spec<'a>(typed: &'a Typed, spec: &SpecText, f: &Function) -> Notation<'a> {
+    match (&spec.kind, spec.speaks) {
+        (SpecKind::Helper, _) => of_helper(typed, f),
+        (_, Speaks::Size) => Notation::inside(typed, f, [Meaning::Term("n".into()), Meaning::Parameters]),
+        (_, Speaks::Step | Speaks::HeardTwice) => Notation::inside(typed, f, [Meaning::Round(""), Meaning::Round("′")]),
+        (_, Speaks::State | Speaks::Heard | Speaks::StateHeard) => Notation::inside(typed, f, []),
+    }
 }
 
-/// Whether some function of the text asks for the coordinator.
-fn has_coordinator(algorithm: &Algorithm) -> bool {
-    let asks = |e: &Expr| matches!(&e.node, ExprNode::Method(name, ..) if name == "coordinator" || name == "is_coordinator");
-    algorithm.coordinator.is_some() || algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&asks)))
+/// The notation inside a helper. Of several systems, or several heard-of sets, each after the first has one more prime.
+fn of_helper<'a>(typed: &'a Typed, f: &Function) -> Notation<'a> {
+    let mut notation = Notation::inside(typed, f, f.is_method().then(process));
+    for ty in [Ty::System, Ty::HeardOf] {
+        let has_type =
+            |param: &&typed::Variable| f.body.as_ref().is_ok_and(|body| body.any(&|e| e.variable() == Some(param) && e.ty == ty));
+        notation.scope.extend(f.params.iter().filter(has_type).cloned().zip(["", "′", "″", "‴"].map(Meaning::Round)));
+    }
+    notation
 }
 
-fn header(listing: &mut Listing, algorithm: &Algorithm) {
+fn header(listing: &mut Listing, typed: &Typed) {
+    let algorithm = &typed.source;
     listing.prose(0, &format!("Algorithm {} ({})", algorithm.type_name, algorithm.name));
     if !algorithm.doc.is_empty() {
         listing.prose(1, &algorithm.doc);
@@ -170,13 +196,13 @@ fn header(listing: &mut Listing, algorithm: &Algorithm) {
         listing.line(0, text(format!("Parameters: {}", each.join(", "))));
     }
     for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Resilience) {
-        let body = sections::body(algorithm, spec);
+        let body = sections::body(typed, spec);
         listing.line(0, cat([text("Resilience: "), body, text(format!("   ({})", spec.name))]));
     }
-    if has_coordinator(algorithm) {
-        listing.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(algorithm)]));
+    if typed.coordinator.is_some() || typed.visibly_has(typed.all_functions(), Effects::COORDINATOR) {
+        listing.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(typed)]));
     }
-    listing.line(0, cat([text("Faults: "), faults(algorithm)]));
+    listing.line(0, cat([text("Faults: "), faults(typed)]));
     if algorithm.request != Sort::Unit {
         listing.line(0, text(format!("Requests: request_p ∈ {} ∪ {{⊥}}", sort(algorithm, &algorithm.request))));
     }
@@ -186,32 +212,24 @@ fn header(listing: &mut Listing, algorithm: &Algorithm) {
     listing.blank();
 }
 
-fn coordinator(algorithm: &Algorithm) -> layout::Doc {
-    match &algorithm.coordinator {
-        None => text("φ mod n"),
-        Some(f) => {
-            let meanings = [Meaning::Term("φ".into()), Meaning::Term("n".into()), Meaning::Parameters];
-            sections::function_body(&Notation::new(algorithm, scope(f, meanings)), f)
-        }
-    }
+fn coordinator(typed: &Typed) -> layout::Doc {
+    let Some(f) = &typed.coordinator else { return text("φ mod n") };
+    sections::function_body(&Notation::inside(typed, f, [Meaning::Term("φ".into()), Meaning::Term("n".into()), Meaning::Parameters]), f)
 }
 
-fn faults(algorithm: &Algorithm) -> layout::Doc {
-    let Some(f) = &algorithm.faults else { return text("benign; messages are lost or late, processes crash") };
-    let notation = Notation::new(algorithm, scope(f, [Meaning::Parameters]));
-    match f.body.as_ref().map(|body| &body.node) {
-        Ok(ExprNode::Variant(name, fields)) => match (name.as_str(), fields.as_slice()) {
-            ("Faults::Benign", _) => text("benign; messages are lost or late, processes crash"),
-            ("Faults::Value", [(_, k)]) => {
-                let at_most = notation.at(k, Level::Any);
-                cat([text("values; |HO(p) ∖ SHO(p)| ≤ "), at_most])
-            }
-            ("Faults::Byzantine", [(_, k)]) => {
-                let at_most = notation.at(k, Level::Any);
-                cat([text("Byzantine; at most "), at_most, text(" processes send arbitrary messages")])
-            }
-            _ => sections::function_body(&notation, f),
-        },
+fn faults(typed: &Typed) -> layout::Doc {
+    const BENIGN: &str = "benign; messages are lost or late, processes crash";
+    let Some(f) = &typed.faults else { return text(BENIGN) };
+    let notation = Notation::inside(typed, f, [Meaning::Parameters]);
+    let Ok(Node::Construct(model, fields, _)) = f.body.as_ref().map(|body| &body.node) else {
+        return sections::function_body(&notation, f);
+    };
+    match (model, fields.as_slice()) {
+        (Constructor::Benign, _) => text(BENIGN),
+        (Constructor::ValueFaults, [(_, at_most)]) => cat([text("values; |HO(p) ∖ SHO(p)| ≤ "), notation.at(at_most, Level::Any)]),
+        (Constructor::Byzantine, [(_, at_most)]) => {
+            cat([text("Byzantine; at most "), notation.at(at_most, Level::Any), text(" processes send arbitrary messages")])
+        }
         _ => sections::function_body(&notation, f),
     }
 }
@@ -241,7 +259,8 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
     }
 }
 
-fn state(listing: &mut Listing, algorithm: &Algorithm) {
+fn state(listing: &mut Listing, typed: &Typed) {
+    let algorithm = &typed.source;
     listing.line(0, text("State of p:"));
     for field in &algorithm.fields {
         let marks = [(field.output, "output"), (field.ghost, "ghost")];
@@ -249,45 +268,45 @@ fn state(listing: &mut Listing, algorithm: &Algorithm) {
         let marks = if marks.is_empty() { String::new() } else { format!("   ({})", marks.join(", ")) };
         listing.line(1, text(format!("{}_p ∈ {}{marks}", symbol(field.name), sort(algorithm, &field.sort))));
     }
-    if let Some(f) = &algorithm.halted {
-        let body = sections::function_body(&Notation::new(algorithm, scope(f, [process()])), f);
+    if let Some(f) = &typed.halted {
+        let body = sections::function_body(&Notation::inside(typed, f, [process()]), f);
         listing.line(1, cat([text("p halts when "), body]));
     }
     listing.blank();
 }
 
-fn initialization(listing: &mut Listing, algorithm: &Algorithm) {
+fn initialization(listing: &mut Listing, typed: &Typed) {
+    let algorithm = &typed.source;
     listing.line(0, text(format!("Initialization, from input_p ∈ {}:", sort(algorithm, &algorithm.input))));
-    let meanings = [Meaning::Term("input_p".into()), Meaning::Context];
-    match &algorithm.init.body {
-        Ok(body) => Notation::new(algorithm, scope(&algorithm.init, meanings)).statement(listing, 1, body),
+    match &typed.init.body {
+        Ok(body) => Notation::inside(typed, &typed.init, [Meaning::Term("input_p".into())]).statement(listing, 1, body),
         Err(reason) => listing.prose(1, &format!("native code: {reason}")),
     }
     for spec in algorithm.specs.iter().filter(|s| s.kind == SpecKind::Initial) {
-        listing.line(1, cat([text("where "), sections::body(algorithm, spec), text(format!("   ({})", spec.name))]));
+        listing.line(1, cat([text("where "), sections::body(typed, spec), text(format!("   ({})", spec.name))]));
     }
     listing.blank();
 }
 
-fn round(listing: &mut Listing, algorithm: &Algorithm, k: usize) {
-    let round = &algorithm.rounds[k];
-    listing.line(0, text(format!("Round r = {} ({}):", round_number(algorithm, k), round.name)));
-    if !round.doc.is_empty() {
-        listing.prose(1, &round.doc);
+fn round(listing: &mut Listing, typed: &Typed, k: usize) {
+    let (round, doc) = (&typed.rounds[k], &typed.source.rounds[k].doc);
+    listing.line(0, text(format!("Round r = {} ({}):", round_number(&typed.source, k), round.name)));
+    if !doc.is_empty() {
+        listing.prose(1, doc);
     }
     listing.line(1, text("S_p^r:"));
     match &round.send.body {
-        Ok(body) => of_send(algorithm, round).sending(listing, 2, body),
+        Ok(body) => Notation::inside(typed, &round.send, [process()]).sending(listing, 2, body),
         Err(reason) => listing.prose(2, &format!("native code: {reason}")),
     }
     listing.line(1, text("T_p^r:"));
     match &round.update.body {
-        Ok(body) if body.node == ExprNode::Unit => listing.line(2, text("do nothing")),
-        Ok(body) => of_update(algorithm, round, &round.update).statement(listing, 2, body),
+        Ok(body) if body.node == Node::Unit => listing.line(2, text("do nothing")),
+        Ok(body) => of_update(typed, round, &round.update).statement(listing, 2, body),
         Err(reason) => listing.prose(2, &format!("native code: {reason}")),
     }
     if let Some(f) = &round.ready {
-        listing.line(1, of_update(algorithm, round, f).advancing(f));
+        listing.line(1, of_update(typed, round, f).advancing(f));
     }
     listing.blank();
 }

@@ -10,6 +10,7 @@
 
 mod data;
 mod exhaustive;
+pub(crate) mod fragment;
 mod methods;
 mod numbers;
 pub(crate) mod resolution;
@@ -94,6 +95,18 @@ pub(crate) fn resolve(algorithm: &Algorithm) -> Result<Resolution<'_>, SortError
 /// The functions that an algorithm can call.
 pub(crate) fn callable(algorithm: &Algorithm) -> impl Iterator<Item = &Function> {
     algorithm.functions.iter().chain(algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function))
+}
+
+/// The types of the parameters of a marked function, in an algorithm with these parameters.
+pub(super) fn spec_parameters(speaks: Speaks, parameters: &Ty) -> Vec<Ty> {
+    match speaks {
+        Speaks::State => vec![Ty::System],
+        Speaks::Step => vec![Ty::System, Ty::System],
+        Speaks::Heard => vec![Ty::HeardOf],
+        Speaks::StateHeard => vec![Ty::System, Ty::HeardOf],
+        Speaks::HeardTwice => vec![Ty::HeardOf, Ty::HeardOf],
+        Speaks::Size => vec![Ty::Nat, parameters.clone()],
+    }
 }
 
 fn visit<'a>(algorithm: &'a Algorithm, visit: &mut dyn FnMut(&'a Expr)) {
@@ -302,12 +315,7 @@ impl<'a> Inference<'a> {
                     self.unify(&result, &Ty::Bool)?;
                     params
                 }
-                (_, Speaks::State) => vec![Ty::System],
-                (_, Speaks::Step) => vec![Ty::System, Ty::System],
-                (_, Speaks::Heard) => vec![Ty::HeardOf],
-                (_, Speaks::StateHeard) => vec![Ty::System, Ty::HeardOf],
-                (_, Speaks::HeardTwice) => vec![Ty::HeardOf, Ty::HeardOf],
-                (_, Speaks::Size) => vec![Ty::Nat, self.parameters.clone()],
+                (_, speaks) => spec_parameters(speaks, &self.parameters),
             };
             self.one(&spec.function, params, Ty::Bool)?;
         }
@@ -395,7 +403,11 @@ impl<'a> Inference<'a> {
         if e.at != Pos::default() {
             self.at = e.at;
         }
-        let ty = self.node(e)?;
+        let ty = match self.node(e) {
+            // A fragment is only printed, so its ill-typed parts stay without a type.
+            Err(_) if self.resolution.fragment.is_some() => self.solver.fresh(),
+            result => result?,
+        };
         self.resolution.types.insert(e, ty.clone());
         self.at = outer;
         Ok(ty)

@@ -15,6 +15,8 @@
 //! Everything else holds in lock-step only, as far as the text tells. That a field never changes once set is what a property of two
 //! states says, such as `irrevocability`; it has to be proved, and so have the claims themselves.
 //!
+//! An operation without a rule here is judged by its effects: the result is unknown unless it reads nothing that changes in a run.
+//!
 //! Passes: `flat` puts helpers in their place and renames closures' parameters apart; `trend` finds what a formula does when outputs are
 //! set; `handed` finds what relies on outputs being equal; [`transfers`] puts them together.
 //!
@@ -30,7 +32,9 @@ mod handed;
 mod tests;
 mod trend;
 
-use super::{Algorithm, Boundary, Expr, ExprNode, Op, Pat, Speaks, SpecKind, SpecText};
+use super::typed::{Builtin, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Ty, Typed, Variable};
+use super::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
+use handed::{Alternative, alternatives};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use trend::trend;
@@ -74,36 +78,48 @@ impl fmt::Display for Transfer {
 
 /// What becomes of every property, of termination, and of every invariant, in the order of the specification.
 pub fn transfers(algorithm: &Algorithm) -> Vec<(&SpecText, Transfer)> {
-    let reading = Reading::new(algorithm);
-    claims(algorithm).map(|spec| (spec, reading.transfer(spec))).collect()
+    let claims = algorithm.specs.iter().enumerate().filter(|(_, spec)| is_claim(&spec.kind));
+    match Typed::new(algorithm) {
+        Ok(typed) => {
+            let reading = Reading::new(&typed);
+            claims.map(|(k, spec)| (spec, reading.transfer(&typed.specs[k]))).collect()
+        }
+        Err(error) => {
+            claims.map(|(_, spec)| (spec, Transfer::LockStep { reason: format!("the algorithm has a type error: {error}") })).collect()
+        }
+    }
 }
 
-fn claims(algorithm: &Algorithm) -> impl Iterator<Item = &SpecText> {
-    algorithm.specs.iter().filter(|s| matches!(s.kind, SpecKind::Property | SpecKind::Termination | SpecKind::Invariant(_)))
+fn is_claim(kind: &SpecKind) -> bool {
+    matches!(kind, SpecKind::Property | SpecKind::Termination | SpecKind::Invariant(_))
 }
 
 /// The names of the properties that can be asked of what applications are told, which is the outputs and not the rest of a state. They hold of
-/// it if they hold in lock-step, unless processes are told outputs that are not theirs.
+/// it if they hold in lock-step, unless processes are told outputs that are not theirs. An ill-typed algorithm has none.
 pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
-    let reading = Reading { unequal: BTreeSet::new(), ..Reading::new(algorithm) };
-    let is_told = |spec: &&SpecText| {
-        let Ok(body) = flat::flat(algorithm, &spec.function) else { return false };
-        spec.kind == SpecKind::Property && reading.transfer(spec).holds() && handed::reads_only_outputs(&reading.claim(spec), &body)
+    let Ok(typed) = Typed::new(algorithm) else { return vec![] };
+    let reading = Reading { unequal: BTreeSet::new(), ..Reading::new(&typed) };
+    let is_told = |spec: &&Spec| {
+        let Ok(body) = flat::flat(&typed, &spec.function) else { return false };
+        spec.kind == SpecKind::Property && reading.transfer(spec).holds() && handed::reads_only_outputs(&reading, &body)
     };
-    algorithm.specs.iter().filter(is_told).map(|spec| spec.name.clone()).collect()
+    typed.specs.iter().filter(is_told).map(|spec| spec.name.clone()).collect()
 }
 
 /// Whether the outputs of one process may be forwarded to another. False if a claim transfers to what applications see without forwarding,
-/// but not with it.
+/// but not with it, or if the algorithm is ill-typed.
 pub fn passes_on(algorithm: &Algorithm) -> bool {
-    let with = Reading::new(algorithm);
-    let without = Reading { unequal: BTreeSet::new(), ..Reading::new(algorithm) };
-    algorithm.transferable && !claims(algorithm).any(|spec| without.transfer(spec).holds() && !with.transfer(spec).holds())
+    let Ok(typed) = Typed::new(algorithm) else { return false };
+    let with = Reading::new(&typed);
+    let without = Reading { unequal: BTreeSet::new(), ..with.clone() };
+    let mut claims = typed.specs.iter().filter(|spec| is_claim(&spec.kind));
+    algorithm.transferable && !claims.any(|spec| without.transfer(spec).holds() && !with.transfer(spec).holds())
 }
 
-/// What the whole text says of the fields.
+/// What the whole algorithm says of the fields.
+#[derive(Clone)]
 struct Reading<'a> {
-    algorithm: &'a Algorithm,
+    typed: &'a Typed,
     /// The fields that no `update` assigns.
     constant: BTreeSet<&'static str>,
     /// The fields that never change once set, each with the property that says so.
@@ -113,42 +129,38 @@ struct Reading<'a> {
 }
 
 impl<'a> Reading<'a> {
-    fn new(algorithm: &'a Algorithm) -> Self {
-        let fields = algorithm.fields.iter().map(|f| f.name);
-        let constant = fields.filter(|f| !algorithm.rounds.iter().any(|r| assigns(&r.update, f))).collect();
-        let once = algorithm.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step);
-        let once = once.filter_map(|s| Some((set_once(s, &flat::flat(algorithm, &s.function).ok()?)?, s.name.clone()))).collect();
-        Reading { algorithm, constant, once, unequal: handed::unequal(algorithm) }
+    fn new(typed: &'a Typed) -> Self {
+        let state = Ty::of(&typed.source.state);
+        let fields = typed.source.fields.iter().map(|f| f.name);
+        let constant = fields.filter(|f| !typed.rounds.iter().any(|r| assigns(&r.update, &state, f))).collect();
+        let once = typed.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step);
+        let once = once.filter_map(|s| Some((set_once(s, &flat::flat(typed, &s.function).ok()?)?, s.name.clone()))).collect();
+        Reading { typed, constant, once, unequal: handed::unequal(typed) }
     }
 
-    fn claim<'b>(&'b self, spec: &'b SpecText) -> Claim<'b> {
-        Claim { reading: self, systems: &spec.function.params }
-    }
-
-    fn transfer(&self, spec: &SpecText) -> Transfer {
-        let body = match flat::flat(self.algorithm, &spec.function) {
+    fn transfer(&self, spec: &Spec) -> Transfer {
+        let body = match flat::flat(self.typed, &spec.function) {
             Ok(body) => body,
             Err(reason) => return Transfer::LockStep { reason },
         };
-        let claim = self.claim(spec);
-        let one_round = self.algorithm.rounds.len() == 1;
+        let one_round = self.typed.rounds.len() == 1;
         let everywhere = match &spec.kind {
             SpecKind::Invariant(Boundary::Before(_)) => one_round,
             SpecKind::Invariant(Boundary::Phase) => one_round,
             _ => true,
         };
-        let relied_on = handed::relied_on(&claim, spec, &body);
-        let trend = trend(&claim, &body, &[]);
-        let once = || Transfer::Outputs { once: claim.outputs(&body) };
+        let relied_on = handed::relied_on(self, spec, &body);
+        let trend = trend(self, &body, &[]);
+        let once = || Transfer::Outputs { once: self.outputs(&body) };
         let own_rounds = match (&spec.kind, spec.speaks) {
             (SpecKind::Termination, Speaks::State) if trend.grows => once(),
-            (SpecKind::Property | SpecKind::Invariant(_), Speaks::State | Speaks::Step) if claim.is_local(&body) => Transfer::Local,
+            (SpecKind::Property | SpecKind::Invariant(_), Speaks::State | Speaks::Step) if self.is_local(&body) => Transfer::Local,
             (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks && everywhere => once(),
             (SpecKind::Property | SpecKind::Invariant(_), Speaks::State) if trend.shrinks => {
                 Transfer::LockStep { reason: "it holds before some rounds of a phase, and processes may be in different ones".into() }
             }
             (_, Speaks::Step) => Transfer::LockStep { reason: "it refers to a round that several processes take at once".into() },
-            _ => Transfer::LockStep { reason: claim.reason(&body) },
+            _ => Transfer::LockStep { reason: self.reason(&body) },
         };
         if !own_rounds.holds() || relied_on.is_empty() {
             return own_rounds;
@@ -167,117 +179,123 @@ fn quoted(names: BTreeSet<&str>) -> String {
     names.into_iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
-/// Whether a function assigns a field of the state, or has no text.
-fn assigns(update: &super::Function, field: &str) -> bool {
+/// Whether `update` may assign this field of the state. Helpers cannot: they assign to their own variables only.
+fn assigns(update: &Function, state: &Ty, field: &str) -> bool {
+    fn touches(place: &Expr, state: &Ty, field: &str) -> bool {
+        match &place.node {
+            Node::Field(of, member) if of.ty == *state => member.name == field,
+            Node::Field(of, _) => touches(of, state, field),
+            Node::Var(_) => place.ty == *state,
+            _ => true,
+        }
+    }
     let Ok(body) = &update.body else { return true };
-    let state = update.params.first();
-    let touches = |place: &Expr| match &place.node {
-        ExprNode::Var(name) => Some(name) == state,
-        _ => place.any(&|e| matches!(&e.node, ExprNode::Field(_, name) if name == field)),
-    };
     body.any(&|e| match &e.node {
-        ExprNode::Set(place, _) => touches(place),
-        ExprNode::Method(name, place, _) => matches!(name.as_str(), "insert" | "remove") && touches(place),
+        Node::Set(place, _) => touches(place, state, field),
+        Node::Builtin(op, args) if op.effects().contains(Effects::ASSIGNS) => args.first().is_none_or(|place| touches(place, state, field)),
         _ => false,
     })
 }
 
 /// The field of which `new.forall(|i| implies(old[i].f.is_some(), new[i].f == old[i].f))` says that it never changes once set; or
 /// `old[i].f.is_none() || ..`, which is the same.
-fn set_once(spec: &SpecText, body: &Expr) -> Option<String> {
+fn set_once(spec: &Spec, body: &Expr) -> Option<String> {
     let [old, new] = spec.function.params.as_slice() else { return None };
-    let ExprNode::Method(name, _, args) = &body.node else { return None };
-    let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return None };
-    let [(Pat::Bind(i), _)] = l.params.as_slice() else { return None };
-    let of = |e: &Expr, system: &str| match &e.node {
-        ExprNode::Field(state, field) => match &state.node {
-            ExprNode::Index(s, p) if s.node == ExprNode::Var(system.into()) && p.node == ExprNode::Var(i.clone()) => Some(field.clone()),
-            _ => None,
-        },
-        _ => None,
+    let (_, [i], body) = applied(body, SystemOp::Forall)?;
+    let of = |e: &Expr, system: &Variable| {
+        Read::of(e).filter(|read| read.system == system && read.process.variable() == Some(i)).map(|read| read.field.to_string())
     };
-    let alternatives = handed::alternatives(&l.body, true);
-    let [(unset, holds), (Expr { node: ExprNode::Op(Op::Eq, a, b), .. }, true)] = alternatives.as_slice() else { return None };
-    let ExprNode::Method(asks, before, _) = &unset.node else { return None };
+    let [Alternative::Unset(before, _), Alternative::Equal(a, b)] = alternatives(body, true)[..] else { return None };
     let field = of(before, old)?;
     let fits = |a: &Expr, b: &Expr| of(a, new).as_ref() == Some(&field) && of(b, old).as_ref() == Some(&field);
-    let right = name == "forall" && asks == if *holds { "is_none" } else { "is_some" } && (fits(a, b) || fits(b, a));
-    right.then_some(field)
+    (fits(a, b) || fits(b, a)).then_some(field)
 }
 
-/// The methods of a system that do not depend on what is there at this moment.
-const FIXED: [&str; 3] = ["n", "parameters", "initially"];
-/// The methods of a system that range over its processes.
-const OVER_PROCESSES: [&str; 7] = ["forall", "exists", "forall_pairs", "count", "set", "image", "join"];
+/// The receiver, the closure's parameters and its body, if `e` is `receiver.op(|a, ..| body)`.
+fn applied<const N: usize>(e: &Expr, op: impl Into<Builtin>) -> Option<(&Expr, [&Variable; N], &Expr)> {
+    let [receiver, Expr { node: Node::Lambda(closure), .. }] = e.call_of(op)? else { return None };
+    let params = closure.params.iter().map(|(pattern, _)| if let Pattern::Bind(variable) = pattern { Some(variable) } else { None });
+    Some((receiver, params.collect::<Option<Vec<_>>>()?.try_into().ok()?, &closure.body))
+}
 
-/// A flat formula with the names of its systems.
-struct Claim<'a> {
-    reading: &'a Reading<'a>,
-    systems: &'a [String],
+/// Whether an operation gives the same result for the same arguments at every moment of a run.
+fn is_timeless(op: Builtin) -> bool {
+    (Effects::PARAMETERS | Effects::INITIAL_STATE | Effects::QUANTIFIES | Effects::COUNTS | Effects::NUMBERING).contains(op.effects())
+}
+
+/// The arguments of an operation, without the system that it queries.
+fn value_arguments(op: Builtin, args: &[Expr]) -> &[Expr] {
+    match (op, args) {
+        (Builtin::System(_), [system, rest @ ..]) if system.variable().is_some() => rest,
+        _ => args,
+    }
+}
+
+/// `s[i].f`
+#[derive(Clone, Copy)]
+struct Read<'e> {
+    system: &'e Variable,
+    process: &'e Expr,
+    field: &'e str,
+}
+
+impl Read<'_> {
+    fn of(e: &Expr) -> Option<Read<'_>> {
+        let Node::Field(state, member) = &e.node else { return None };
+        let Node::Index(system, process) = &state.node else { return None };
+        Some(Read { system: system.variable()?, process, field: &member.name })
+    }
 }
 
 /// A place where a formula looks at the state.
 enum Look<'e> {
-    /// A field of the state of a process, and which.
-    Field(&'e Expr, &'e str),
+    /// A field that may change.
+    Field(Read<'e>),
+    /// A field that no `update` assigns.
+    Constant(Read<'e>),
     /// A whole state, or a system as such.
     Whole,
-    /// A method of the system that depends on the moment.
-    Moment(&'e str),
+    /// An operation that depends on the moment.
+    Moment(Builtin),
 }
 
-impl Claim<'_> {
-    fn is_system(&self, e: &Expr) -> bool {
-        matches!(&e.node, ExprNode::Var(name) if self.systems.contains(name))
-    }
-
-    /// The process and the field that `s[i].f` reads.
-    fn field<'e>(&self, e: &'e Expr) -> Option<(&'e Expr, &'e str)> {
-        let ExprNode::Field(state, field) = &e.node else { return None };
-        match &state.node {
-            ExprNode::Index(s, p) if self.is_system(s) => Some((p, field)),
-            _ => None,
-        }
-    }
-
-    /// Shows where a formula looks at what may differ from moment to moment.
+impl Reading<'_> {
+    /// Shows where a flat formula looks at the state.
     fn looks<'e>(&self, e: &'e Expr, see: &mut dyn FnMut(Look<'e>)) {
-        if let Some((process, field)) = self.field(e) {
-            if !self.reading.constant.contains(field) {
-                see(Look::Field(process, field));
-            }
-            return self.looks(process, see);
+        if let Some(read) = Read::of(e) {
+            see(if self.constant.contains(read.field) { Look::Constant(read) } else { Look::Field(read) });
+            return self.looks(read.process, see);
         }
         match &e.node {
-            ExprNode::Method(name, s, args) if self.is_system(s) => {
-                if !FIXED.contains(&name.as_str()) && !OVER_PROCESSES.contains(&name.as_str()) {
-                    see(Look::Moment(name));
+            Node::Builtin(op, args) => {
+                if !is_timeless(*op) {
+                    see(Look::Moment(*op));
                 }
-                args.iter().for_each(|arg| self.looks(arg, see));
+                value_arguments(*op, args).iter().for_each(|arg| self.looks(arg, see));
             }
-            ExprNode::Var(_) if self.is_system(e) => see(Look::Whole),
+            Node::Var(_) if e.ty == Ty::System => see(Look::Whole),
             _ => e.children().into_iter().for_each(|child| self.looks(child, see)),
         }
     }
 
     /// Whether the formula is a conjunction of claims about one process each.
     fn is_local(&self, e: &Expr) -> bool {
-        match &e.node {
-            ExprNode::Op(Op::And, a, b) => self.is_local(a) && self.is_local(b),
-            ExprNode::Method(name, s, args) if name == "forall" && self.is_system(s) => match args.as_slice() {
-                [Expr { node: ExprNode::Lambda(l), .. }] => match l.params.as_slice() {
-                    [(Pat::Bind(i), _)] => self.speaks_of(&l.body, Some(i)),
-                    _ => self.speaks_of(&l.body, None),
-                },
-                _ => false,
-            },
+        match (&e.node, applied(e, SystemOp::Forall)) {
+            (Node::Op(Op::And, a, b), _) => self.is_local(a) && self.is_local(b),
+            (_, Some((system, [i], body))) if system.variable().is_some() => self.speaks_of(body, Some(i)),
             _ => self.speaks_of(e, None),
         }
     }
-    fn speaks_of(&self, e: &Expr, only: Option<&String>) -> bool {
+
+    /// Whether all that changes in the formula are fields of the process `only`.
+    fn speaks_of(&self, e: &Expr, only: Option<&Variable>) -> bool {
         let mut alone = true;
         self.looks(e, &mut |look| {
-            alone &= matches!(look, Look::Field(Expr { node: ExprNode::Var(p), .. }, _) if Some(p) == only);
+            alone &= match look {
+                Look::Constant(_) => true,
+                Look::Field(read) => only.is_some() && read.process.variable() == only,
+                Look::Whole | Look::Moment(_) => false,
+            };
         });
         alone
     }
@@ -286,8 +304,8 @@ impl Claim<'_> {
     fn outputs(&self, e: &Expr) -> BTreeMap<String, String> {
         let mut found = BTreeMap::new();
         self.looks(e, &mut |look| {
-            if let Look::Field(_, field) = look
-                && let Some(by) = self.reading.once.get(field)
+            if let Look::Field(Read { field, .. }) = look
+                && let Some(by) = self.once.get(field)
             {
                 found.insert(field.to_string(), by.clone());
             }
@@ -299,9 +317,9 @@ impl Claim<'_> {
     fn reason(&self, e: &Expr) -> String {
         let (mut moments, mut changing, mut whole) = (BTreeSet::new(), BTreeSet::new(), false);
         self.looks(e, &mut |look| match look {
-            Look::Moment(name) => drop(moments.insert(name)),
-            Look::Field(_, field) if !self.reading.once.contains_key(field) => drop(changing.insert(field)),
-            Look::Field(..) => {}
+            Look::Moment(op) => drop(moments.insert(op.name())),
+            Look::Field(Read { field, .. }) if !self.once.contains_key(field) => drop(changing.insert(field)),
+            Look::Field(_) | Look::Constant(_) => {}
             Look::Whole => whole = true,
         });
         if !moments.is_empty() {

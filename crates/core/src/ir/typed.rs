@@ -10,10 +10,11 @@
 //!
 //! For example, `helper(ho)` has the effect [`Effects::COIN`] if the body of `helper` contains `ho.coin(p)`.
 //!
-//! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead.
+//! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead, and build calls with [`source`].
 
 pub mod ghost;
 mod lower;
+pub mod source;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -24,7 +25,7 @@ pub use heardof_builtins::*;
 pub use tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
 
 use crate::Sort;
-use crate::ir::sorts::{SortError, resolve};
+use crate::ir::sorts::{SortError, fragment, resolve};
 use crate::ir::{self, Speaks, SpecKind};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,6 +103,11 @@ impl Typed {
         lower::algorithm(algorithm, &resolve(algorithm)?)
     }
 
+    /// The same with `fragment` as the last helper, for printing only. `params` are the types of its first parameters.
+    pub(super) fn with_fragment(algorithm: &ir::Algorithm, fragment: &ir::Function, params: Vec<Ty>) -> Result<Typed, SortError> {
+        lower::algorithm(algorithm, &fragment::resolve(algorithm, fragment, params)?)
+    }
+
     /// The function that a call refers to.
     pub fn function(&self, callee: Callee) -> &Function {
         &self.helpers[callee.index]
@@ -118,9 +124,31 @@ impl Typed {
             .chain(&self.halted)
             .chain(&self.coordinator)
             .chain(&self.faults)
-            .chain(self.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready)))
+            .chain(self.round_functions())
             .chain(&self.helpers[..self.source.functions.len()])
             .chain(self.specs.iter().map(|spec| &spec.function))
+    }
+
+    /// `send`, `update` and `ready` of every round.
+    pub fn round_functions(&self) -> impl Iterator<Item = &Function> {
+        self.rounds.iter().flat_map(|round| [&round.send, &round.update].into_iter().chain(&round.ready))
+    }
+
+    /// Whether the source of these functions, or of their callees, has one of `effects`. Unlike [`Function::effects`], this ignores
+    /// what `#[native]` functions may do, so it suits descriptions and heuristics but not verdicts.
+    pub fn visibly_has<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>, effects: Effects) -> bool {
+        let has = |e: &Expr| !matches!(e.node, Node::Call(..)) && e.node.own_effects().intersects(effects);
+        self.reachable(roots).into_iter().any(|body| body.any(&has))
+    }
+
+    /// Whether the source of these functions, or of their callees, builds a value with `constructor`.
+    pub fn constructs<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>, constructor: Constructor) -> bool {
+        self.reachable(roots).into_iter().any(|body| body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor)))
+    }
+
+    /// Whether `ready` can return `Block` in every round.
+    pub fn blocks_in_every_round(&self) -> bool {
+        self.rounds.iter().all(|round| self.constructs(&round.ready, Constructor::Block))
     }
 
     /// The bodies of these functions and of all that they call, directly or not. Each callee's occurs once.
@@ -143,6 +171,11 @@ impl Typed {
 }
 
 impl Function {
+    /// Whether it is a method of the state.
+    pub fn is_method(&self) -> bool {
+        self.params.first().is_some_and(|first| &*first.name == "self")
+    }
+
     /// What a call may read or do, apart from its arguments.
     pub fn effects(&self) -> Effects {
         self.body.as_ref().map_or(Effects::ALL, Expr::effects)

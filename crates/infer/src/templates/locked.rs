@@ -8,6 +8,7 @@ use super::{Filled, Mark, i, marks, share, some_value};
 use crate::build::{and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var};
 use crate::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
+use heardof_core::typed::{OptionOp, SystemOp};
 
 pub(super) fn locked(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
@@ -63,13 +64,13 @@ fn since(x: &str, stamp: &str, quorum: (u64, u64)) -> Lock {
         let later = || op(Op::Ge, at(i(), &stamp), some(var("t")));
         let holds = implies(later(), eq(at(i(), &x), var("v")));
         let body = and([more_than(quorum, "i", later()), forall(and(std::iter::once(holds).chain(said)))]);
-        method("exists_phase", s(), [lambda(&[("t", None)], body)])
+        method(SystemOp::ExistsPhase, s(), [lambda(&[("t", None)], body)])
     })
 }
 
 /// The claims about process `i`: if it has set these options, they hold v.
 fn speakers(words: &Vocabulary, decision: &str) -> Vec<(String, Vec<Expr>)> {
-    let is = |o: &str| method("is", at(i(), o), [var("v")]);
+    let is = |o: &str| method(OptionOp::Is, at(i(), o), [var("v")]);
     let says = |o: &str| implies(Mark::Holds(o).of(i()), is(o));
     let mut out = vec![(String::new(), vec![says(decision)])];
     for other in words.options.iter().filter(|o| *o != decision) {

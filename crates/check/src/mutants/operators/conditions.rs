@@ -1,9 +1,10 @@
 //! Comparisons, thresholds, connectives, conditions.
 
 use super::super::surface::surface;
-use super::{Change, Role, Scope, ask, boxed, chained, change, has_let, is_statement, operands};
-use heardof_core::Sort;
+use super::{Change, Role, Scope, boxed, chained, change, has_let, is_statement, operands};
 use heardof_core::ir::{Expr, ExprNode, Op};
+use heardof_core::typed::source::call;
+use heardof_core::typed::{Builtin, ContextOp, OptionOp, PhaseOp, Ty};
 
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
@@ -18,19 +19,21 @@ pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Cha
         ExprNode::Nat(k) => literal(*k, out),
         ExprNode::If(c, a, b) => {
             negated(c, a, b, out);
-            branches(c, a, b, out);
+            branches(c, a, b, scope, out);
         }
         ExprNode::Match(of, arms) => guards(of, arms, out),
         ExprNode::Not(inner) if role != Role::Body => {
             out.push(change("not", "drop", "a negation is dropped", inner.node.clone()));
         }
-        ExprNode::Method(name, of, args) => asked(name, of, args, role, out),
-        _ => {}
+        _ => query(e, role, scope, out),
     }
 }
 
 fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    let counts = [a, b].iter().any(|e| scope.sort(e) == Some(Sort::Nat));
+    // A type parameter is instantiated with an integer type too, but its values are never calculated.
+    let is_calculated =
+        |e: &Expr| matches!(e.unascribed().node, ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..));
+    let counts = scope.ty(a) == Some(&Ty::Nat) || is_calculated(a) || is_calculated(b);
     let others: &[Op] = match op {
         Op::Gt => &[Op::Ge],
         Op::Ge => &[Op::Gt],
@@ -46,13 +49,13 @@ fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
         let new = ExprNode::Op(*other, Box::new(a.clone()), Box::new(b.clone()));
         out.push(change("compare", id, format!("`{}` becomes `{}`", op.symbol(), other.symbol()), new));
     }
-    let literal = matches!(b.node, ExprNode::Nat(_));
+    let literal = matches!(b.unascribed().node, ExprNode::Nat(_));
     if op == Op::Eq && counts && !literal {
         let later = |e: &Expr| boxed(ExprNode::Op(Op::Add, Box::new(e.clone()), boxed(ExprNode::Nat(1))));
         out.push(change("bound", "one more", "the bound is one larger", ExprNode::Op(op, Box::new(a.clone()), later(b))));
         out.push(change("bound", "one less", "the bound is one smaller", ExprNode::Op(op, later(a), Box::new(b.clone()))));
         let own = [surface(a), surface(b)];
-        for other in scope.candidates(&Sort::Nat) {
+        for other in scope.sort(b).map_or(vec![], |sort| scope.candidates(&sort)) {
             let other = Expr::new(other);
             let name = surface(&other);
             if !own.contains(&name) {
@@ -65,8 +68,8 @@ fn comparison(op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
 
 /// A literal factor and the rest.
 fn factor(e: &Expr) -> (u64, &Expr) {
-    match &e.node {
-        ExprNode::Op(Op::Mul, k, x) => match k.node {
+    match &e.unascribed().node {
+        ExprNode::Op(Op::Mul, k, x) => match k.unascribed().node {
             ExprNode::Nat(k) => (k, x),
             _ => (1, e),
         },
@@ -154,7 +157,7 @@ fn negated(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     }
 }
 
-fn branches(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
+fn branches(c: &Expr, a: &Expr, b: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     // What binds names cannot be taken without them; what is one assignment is dropped by `assignment`.
     if !has_let(c) {
         out.push(change("branch", "always", "the condition is taken to hold", a.node.clone()));
@@ -162,7 +165,7 @@ fn branches(c: &Expr, a: &Expr, b: &Expr, out: &mut Vec<Change>) {
     if !matches!(a.node, ExprNode::Set(..)) {
         out.push(change("branch", "never", "the condition is taken not to hold", b.node.clone()));
     }
-    if is_statement(a) && !matches!(b.node, ExprNode::Unit | ExprNode::Set(..)) {
+    if is_statement(a, scope) && !matches!(b.node, ExprNode::Unit | ExprNode::Set(..)) {
         let new = ExprNode::If(Box::new(c.clone()), Box::new(a.clone()), boxed(ExprNode::Unit));
         out.push(change("else", "drop", "the `else` branch is dropped", new));
     }
@@ -182,25 +185,26 @@ fn guards(of: &Expr, arms: &[heardof_core::ir::Arm], out: &mut Vec<Change>) {
     }
 }
 
-/// Questions with a yes or no.
-fn asked(name: &str, of: &Expr, args: &[Expr], role: Role, out: &mut Vec<Change>) {
-    let question = |name: &str| ExprNode::Method(name.to_string(), Box::new(of.clone()), vec![]);
-    match (name, args) {
-        ("is_some", []) => out.push(change("option", "is_some to is_none", "a value becomes no value", question("is_none"))),
-        ("is_none", []) => out.push(change("option", "is_none to is_some", "no value becomes a value", question("is_some"))),
-        ("is", [_]) => out.push(change("option", "is to is_some", "any value will do", question("is_some"))),
-        ("is_coordinator" | "is_first" | "coin", []) => {
+/// Queries of options, of the context and of phases.
+fn query(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
+    let Some(op) = scope.builtin(e) else { return };
+    let instead = |other: Builtin| call(other, [e.children()[0].clone()]);
+    let mut option = |other: OptionOp, words: &str| {
+        out.push(change("option", format!("{} to {}", op.name(), Builtin::from(other).name()), words, instead(other.into())));
+    };
+    match op {
+        Builtin::Option(OptionOp::IsSome) => option(OptionOp::IsNone, "a value becomes no value"),
+        Builtin::Option(OptionOp::IsNone) => option(OptionOp::IsSome, "no value becomes a value"),
+        Builtin::Option(OptionOp::Is) => option(OptionOp::IsSome, "any value will do"),
+        Builtin::Context(ContextOp::IsCoordinator | ContextOp::Coin) | Builtin::Phase(PhaseOp::IsFirst) => {
             // `true && c` is `c` and `false || c` is `c`: the chain does that by dropping the operand.
-            let neutral = [(Role::Link(Op::And), true), (Role::Link(Op::Or), false)];
+            let (neutral, name) = ([(Role::Link(Op::And), true), (Role::Link(Op::Or), false)], op.name());
             for b in [true, false].into_iter().filter(|b| !neutral.contains(&(role, *b))) {
                 out.push(change("assume", format!("{name} {b}"), format!("`{name}()` is taken to be {b}"), ExprNode::Bool(b)));
             }
         }
-        ("coordinator", []) => {
-            // Every process is its own coordinator: only a context has `id`.
-            if let ExprNode::Var(ctx) = &of.node {
-                out.push(change("coordinator", "to id", "every process acts as the coordinator", ask(ctx, "id", vec![])));
-            }
+        Builtin::Context(ContextOp::Coordinator) => {
+            out.push(change("coordinator", "to id", "every process acts as the coordinator", instead(ContextOp::Id.into())));
         }
         _ => {}
     }

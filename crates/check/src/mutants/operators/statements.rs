@@ -1,20 +1,20 @@
 //! Assignments, their order, whole bodies, and what is sent.
 
-use super::super::scope::Part;
-use super::{Change, Role, Scope, ask, boxed, change, var};
-use heardof_core::Sort;
+use super::super::scope::{Part, variable};
+use super::{Change, Role, Scope, boxed, change};
 use heardof_core::ir::{Expr, ExprNode};
+use heardof_core::typed::source::call;
+use heardof_core::typed::{Builtin, ContextOp, FunctionOp, PhaseOp, ValueOp};
 use std::collections::BTreeSet;
 
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
         ExprNode::Set(place, value) => assignment(place, value, scope, out),
-        ExprNode::Method(name, ..) if name == "insert" || name == "remove" => {
+        _ if scope.assigned(e).is_some() => {
             out.push(change("assignment", "drop", "a change of a collection is dropped", ExprNode::Unit));
         }
-        ExprNode::Block(es) => order(es, out),
-        ExprNode::Call(name, args) => sending(name, args, scope, out),
-        _ => {}
+        ExprNode::Block(es) => order(es, scope, out),
+        _ => sending(e, scope, out),
     }
     if role == Role::Body {
         body(e, scope, out);
@@ -26,14 +26,14 @@ fn assignment(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
     let Some(sort) = scope.sort(place) else { return };
     let generic = scope.algorithm.generics.iter().any(|(_, bounds, s)| *s == sort && bounds.contains("Ord"));
     if generic {
-        for (name, words) in [("min", "smaller"), ("max", "larger")] {
-            let kept = ExprNode::Method(name.to_string(), Box::new(place.clone()), vec![value.clone()]);
+        for (op, words) in [(ValueOp::Min, "smaller"), (ValueOp::Max, "larger")] {
+            let (name, kept) = (Builtin::from(op).name(), call(op, [place.clone(), value.clone()]));
             let new = ExprNode::Set(Box::new(place.clone()), boxed(kept));
             out.push(change("assignment", format!("keep {name}"), format!("the {words} of old and new value is kept"), new));
         }
     }
     if let ExprNode::Field(p, field) = &place.node
-        && Scope::is(p, scope.process())
+        && scope.is_process(p)
     {
         for other in scope.algorithm.fields.iter().filter(|f| f.sort == sort && f.name != field && !f.ghost) {
             let target = ExprNode::Field(p.clone(), other.name.to_string());
@@ -47,36 +47,24 @@ fn assignment(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
 }
 
 /// The fields and variables that `e` assigns, and all that it mentions.
-fn touched(e: &Expr) -> (BTreeSet<&str>, BTreeSet<&str>) {
+fn touched<'e>(e: &'e Expr, scope: &Scope<'_>) -> (BTreeSet<&'e str>, BTreeSet<&'e str>) {
+    let name = |e: &'e Expr| if let ExprNode::Field(_, name) | ExprNode::Var(name) = &e.node { Some(name.as_str()) } else { None };
     let (mut written, mut mentioned) = (BTreeSet::new(), BTreeSet::new());
-    e.walk(&mut |e| match &e.node {
-        ExprNode::Field(_, name) | ExprNode::Var(name) => {
-            mentioned.insert(name.as_str());
-        }
-        ExprNode::Set(place, _) => match &place.node {
-            ExprNode::Field(_, name) | ExprNode::Var(name) => {
-                written.insert(name.as_str());
-            }
-            _ => {}
-        },
-        ExprNode::Method(name, of, _) if name == "insert" || name == "remove" => {
-            if let ExprNode::Field(_, name) | ExprNode::Var(name) = &of.node {
-                written.insert(name.as_str());
-            }
-        }
-        _ => {}
+    e.walk(&mut |e| {
+        mentioned.extend(name(e));
+        written.extend(scope.assigned(e).and_then(name));
     });
     (written, mentioned)
 }
 
 /// Neighbours that depend on each other, the other way round.
-fn order(es: &[Expr], out: &mut Vec<Change>) {
+fn order(es: &[Expr], scope: &Scope<'_>, out: &mut Vec<Change>) {
     for k in 1..es.len() {
-        let (a, b) = (&es[k - 1], &es[k]);
-        if matches!(a.node, ExprNode::Let(..)) || matches!(b.node, ExprNode::Let(..)) || !super::is_statement(b) {
+        let (a, b) = (es[k - 1].unascribed(), es[k].unascribed());
+        if matches!(a.node, ExprNode::Let(..)) || matches!(b.node, ExprNode::Let(..)) || !super::is_statement(b, scope) {
             continue;
         }
-        let ((wrote, saw), (writes, sees)) = (touched(a), touched(b));
+        let ((wrote, saw), (writes, sees)) = (touched(a, scope), touched(b, scope));
         if wrote.is_disjoint(&sees) && writes.is_disjoint(&saw) {
             continue;
         }
@@ -86,23 +74,21 @@ fn order(es: &[Expr], out: &mut Vec<Change>) {
     }
 }
 
-fn sending(name: &str, args: &[Expr], scope: &Scope<'_>, out: &mut Vec<Change>) {
-    let Part::Send(_) = scope.part else { return };
-    let call = |name: &str, args: Vec<Expr>| ExprNode::Call(name.to_string(), args);
-    let message = match (name, args) {
-        ("broadcast", [m]) | ("to" | "to_all", [_, m]) => Some(m),
-        ("each", [..]) => None,
+fn sending(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
+    let (Part::Send(_), Some(Builtin::Function(op))) = (scope.part, scope.builtin(e)) else { return };
+    let message = match op {
+        FunctionOp::Broadcast | FunctionOp::To | FunctionOp::ToAll => e.children().pop(),
+        FunctionOp::Each => None,
         _ => return,
     };
     let mut to = |other: &str, words: &str, new: ExprNode| out.push(change("send", format!("to {other}"), words, new));
-    to("nobody", "nothing is sent", call("silent", vec![]));
+    to("nobody", "nothing is sent", call(FunctionOp::Silent, []));
     if let Some(m) = message {
-        if name != "broadcast" {
-            to("all", "the message goes to all", call("broadcast", vec![m.clone()]));
+        if op != FunctionOp::Broadcast {
+            to("all", "the message goes to all", call(FunctionOp::Broadcast, [m.clone()]));
         }
-        if let Some(ctx) = scope.context() {
-            let own = Expr::new(ask(ctx, "id", vec![]));
-            to("itself", "the message goes to the sender only", call("to", vec![own, m.clone()]));
+        if let Some(own) = scope.context(ContextOp::Id) {
+            to("itself", "the message goes to the sender only", call(FunctionOp::To, [own, m.clone()]));
         }
     }
 }
@@ -110,8 +96,7 @@ fn sending(name: &str, args: &[Expr], scope: &Scope<'_>, out: &mut Vec<Change>) 
 /// Changes of a whole function.
 fn body(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let later = |then: ExprNode, other: ExprNode| {
-        let ctx = scope.context()?;
-        let first = ExprNode::Method("is_first".into(), boxed(ask(ctx, "phase", vec![])), vec![]);
+        let first = call(PhaseOp::IsFirst, [scope.context(ContextOp::Phase)?]);
         Some(ExprNode::If(boxed(ExprNode::Not(boxed(first))), boxed(then), boxed(other)))
     };
     match scope.part {
@@ -123,7 +108,7 @@ fn body(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
             out.extend(skipped.map(|new| change("body", "not in the first phase", "the first phase changes nothing", new)));
         }
         Part::Send(_) => {
-            let skipped = later(e.node.clone(), ExprNode::Call("silent".into(), vec![]));
+            let skipped = later(e.node.clone(), call(FunctionOp::Silent, []));
             out.extend(skipped.map(|new| change("body", "not in the first phase", "nothing is sent in the first phase", new)));
         }
         Part::Halted => {
@@ -138,24 +123,17 @@ fn body(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
 }
 
 fn coordinator(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    if let ExprNode::Method(name, _, args) = &e.node
-        && name == "rotate_from"
-        && let [first, _] = args.as_slice()
-    {
-        out.push(change("coordinator", "constant", "the first coordinator stays", first.node.clone()));
+    if scope.builtin(e) == Some(PhaseOp::RotateFrom.into()) {
+        out.push(change("coordinator", "constant", "the first coordinator stays", e.children()[1].node.clone()));
     }
-    let [(phase, _), (n, _), _] = scope.vars.as_slice() else { return };
-    if *phase != "_" && *n != "_" {
-        let rotates = ask(phase, "rotate", vec![*var(n)]);
-        out.push(change("coordinator", "rotate", "the coordinator rotates from process 0", rotates));
+    let [phase, n, parameters] = scope.function.params.as_slice() else { return };
+    if phase == "_" || n == "_" {
+        return;
     }
-    if let Some((first, Some(Sort::Struct(_, _)))) = scope.vars.last()
-        && let ExprNode::Field(of, _) = &e.node
-        && Scope::is(of, Some(first))
-        && *phase != "_"
-        && *n != "_"
-    {
-        let rotates = ask(phase, "rotate_from", vec![e.clone(), *var(n)]);
+    let rotates = call(PhaseOp::Rotate, [variable(phase), variable(n)]);
+    out.push(change("coordinator", "rotate", "the coordinator rotates from process 0", rotates));
+    if matches!(&e.node, ExprNode::Field(of, _) if of.node == variable(parameters).node) {
+        let rotates = call(PhaseOp::RotateFrom, [variable(phase), e.clone(), variable(n)]);
         out.push(change("coordinator", "rotate from", "the coordinator rotates from the fixed one", rotates));
     }
 }

@@ -4,16 +4,19 @@ use super::super::surface::surface;
 use super::{Change, Role, Scope, boxed, change};
 use heardof_core::Sort;
 use heardof_core::ir::{Expr, ExprNode};
+use heardof_core::typed::source::option;
 
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
         ExprNode::Bool(b) => {
             out.push(change("truth", format!("{b} to {}", !b), format!("`{b}` becomes `{}`", !b), ExprNode::Bool(!b)));
         }
-        ExprNode::Variant(name, fields) if name == "Some" && fields.len() == 1 => {
-            out.push(change("option", "Some to None", "no value in place of a value", ExprNode::Variant("None".into(), vec![])));
+        ExprNode::Variant(..) if scope.is_some(e) => {
+            out.push(change("option", "Some to None", "no value in place of a value", option(None)));
         }
-        ExprNode::Struct(name, fields, base) => started(name, fields, base.as_deref(), scope, out),
+        ExprNode::Struct(name, fields, base) if scope.sort(e).as_ref() == Some(&scope.algorithm.state) => {
+            started(name, fields, base.as_deref(), scope, out);
+        }
         ExprNode::Set(place, value) => assigned(place, value, scope, out),
         _ => {}
     }
@@ -26,7 +29,7 @@ pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Cha
 fn operand(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let named = match &e.node {
         ExprNode::Var(_) => true,
-        ExprNode::Field(of, _) => Scope::is(of, scope.process()),
+        ExprNode::Field(of, _) => scope.is_process(of),
         _ => false,
     };
     let Some(sort) = scope.sort(e).filter(|s| named && *s != Sort::Unit) else { return };
@@ -47,8 +50,7 @@ fn same(a: &ExprNode, b: &ExprNode) -> bool {
 /// The whole right side of an assignment: a variable or field, or `Some(..)`, as another value of its sort.
 fn assigned(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
     let Some(sort) = scope.sort(place) else { return };
-    let replaced = matches!(&value.node, ExprNode::Var(_) | ExprNode::Field(..))
-        || matches!(&value.node, ExprNode::Variant(name, _) if name == "Some");
+    let replaced = matches!(&value.unascribed().node, ExprNode::Var(_) | ExprNode::Field(..)) || scope.is_some(value);
     for other in scope.candidates(&sort).into_iter().filter(|_| replaced) {
         // `p.x = p.x` is the assignment dropped.
         if !same(&other, &place.node) && !same(&other, &value.node) {
@@ -61,20 +63,15 @@ fn assigned(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>
 
 /// `None` in a first state as `Some` of something known.
 fn started(name: &str, fields: &[(String, Expr)], base: Option<&Expr>, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    let Sort::Struct(of, sorts) = &scope.algorithm.state else { return };
-    if name != "Self" && name != *of {
-        return;
-    }
     for (k, (field, value)) in fields.iter().enumerate() {
-        let sort = sorts.iter().find(|(n, _)| n == field).map(|(_, s)| s);
-        let (ExprNode::Variant(none, _), Some(Sort::Option(inner))) = (&value.node, sort) else { continue };
-        if none != "None" {
+        let (ExprNode::Variant(..), Some(Sort::Option(inner))) = (&value.unascribed().node, scope.sort(value)) else { continue };
+        if scope.is_some(value) {
             continue;
         }
-        for other in scope.candidates(inner) {
+        for other in scope.candidates(&inner) {
             let to = surface(&Expr::new(other.clone()));
             let mut fields = fields.to_vec();
-            fields[k].1.node = ExprNode::Variant("Some".into(), vec![("0".into(), Expr::new(other))]);
+            fields[k].1.node = option(Some(Expr::new(other)));
             let new = ExprNode::Struct(name.to_string(), fields, base.cloned().map(Box::new));
             out.push(change("start", format!("{field} with {to}"), format!("`{field}` starts as `Some({to})`"), new));
         }

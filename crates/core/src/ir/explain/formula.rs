@@ -6,8 +6,11 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
+use super::calls::parameters;
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
-use crate::ir::{Algorithm, Expr, ExprNode, Op, Pat};
+use crate::ir::Op;
+use crate::typed::{Builtin, Constructor, Expr, Function, Member, Node, Pattern, Typed, Variable};
+use crate::typed::{ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp};
 
 /// How strongly a formula binds, weakest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -29,12 +32,10 @@ pub(super) enum Level {
 pub(super) enum Meaning {
     /// The state of a process: the mark behind the field's name (`⁰`, `′`) and the index.
     State(&'static str, String),
+    /// The mailbox that the process received.
     Mailbox,
-    Context,
-    /// All states, with the mark of their fields.
-    System(&'static str),
-    /// Heard-of sets, with the mark of the round.
-    Heard(&'static str),
+    /// A system or heard-of sets, with the mark of their round.
+    Round(&'static str),
     Parameters,
     /// A message whose components are printed so.
     Message(Vec<String>),
@@ -42,15 +43,25 @@ pub(super) enum Meaning {
     Term(String),
 }
 
+impl Meaning {
+    /// The variables of a pattern, each printed by its name.
+    pub(super) fn by_name(p: &Pattern) -> Names {
+        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(variable.name.to_string()))).collect()
+    }
+}
+
+/// Variables and what they stand for.
+pub(super) type Names = Vec<(Variable, Meaning)>;
+
 /// The notation inside one function.
 #[derive(Clone, Debug)]
 pub(super) struct Notation<'a> {
-    pub(super) algorithm: &'a Algorithm,
+    pub(super) typed: &'a Typed,
     /// The names of the components of a message of this round, if it is a tuple of fields.
     pub(super) components: Vec<String>,
     /// The fields that the function assigns, as printed.
     pub(super) assigned: Vec<String>,
-    pub(super) scope: Vec<(String, Meaning)>,
+    pub(super) scope: Names,
 }
 
 /// A formula and how strongly it binds.
@@ -80,12 +91,13 @@ pub(super) fn symbol(name: &str) -> String {
 }
 
 impl<'a> Notation<'a> {
-    pub(super) fn new(algorithm: &'a Algorithm, scope: Vec<(String, Meaning)>) -> Self {
-        Notation { algorithm, components: vec![], assigned: vec![], scope }
+    /// The notation inside `function`, whose first parameters have these meanings.
+    pub(super) fn inside(typed: &'a Typed, function: &Function, meanings: impl IntoIterator<Item = Meaning>) -> Self {
+        Notation { typed, components: vec![], assigned: vec![], scope: function.params.iter().cloned().zip(meanings).collect() }
     }
 
     /// The same notation with more names.
-    pub(super) fn with(&self, names: impl IntoIterator<Item = (String, Meaning)>) -> Self {
+    pub(super) fn with(&self, names: impl IntoIterator<Item = (Variable, Meaning)>) -> Self {
         let mut inner = self.clone();
         inner.scope.extend(names);
         inner
@@ -93,18 +105,29 @@ impl<'a> Notation<'a> {
 
     pub(super) fn meaning(&self, e: &Expr) -> Option<Meaning> {
         match &e.node {
-            ExprNode::Var(name) => self.scope.iter().rev().find(|(n, _)| n == name).map(|(_, m)| m.clone()),
-            ExprNode::Index(s, i) => match self.meaning(s) {
-                Some(Meaning::System(mark)) => Some(Meaning::State(mark, self.at(i, Level::Atom).flat())),
-                _ => None,
-            },
-            ExprNode::Method(name, s, args) => match (name.as_str(), self.meaning(s)?, args.as_slice()) {
-                ("initially", Meaning::System(_), [i]) => Some(Meaning::State("⁰", self.at(i, Level::Atom).flat())),
-                ("parameters", Meaning::System(_) | Meaning::Heard(_) | Meaning::Context, []) => Some(Meaning::Parameters),
-                _ => None,
-            },
+            Node::Var(variable) => self.scope.iter().rev().find(|(known, _)| known == variable).map(|(_, meaning)| meaning.clone()),
+            Node::Index(system, i) if system.variable().is_some() => {
+                Some(Meaning::State(self.mark(system), self.at(i, Level::Atom).flat()))
+            }
+            Node::Builtin(Builtin::System(SystemOp::Initially), args) => {
+                Some(Meaning::State("⁰", self.at(args.get(1)?, Level::Atom).flat()))
+            }
+            Node::Builtin(
+                Builtin::Context(ContextOp::Parameters) | Builtin::System(SystemOp::Parameters) | Builtin::HeardOf(HeardOfOp::Parameters),
+                _,
+            ) => Some(Meaning::Parameters),
             _ => None,
         }
+    }
+
+    /// The mark of the round of a system or of heard-of sets.
+    pub(super) fn mark(&self, e: &Expr) -> &'static str {
+        if let Some(Meaning::Round(mark)) = self.meaning(e) { mark } else { "" }
+    }
+
+    /// Whether `e` is the mailbox that the process received, and not one that it computed.
+    pub(super) fn is_received(&self, e: &Expr) -> bool {
+        self.meaning(e) == Some(Meaning::Mailbox)
     }
 
     /// `e` for surroundings that bind with `level`.
@@ -122,56 +145,60 @@ impl<'a> Notation<'a> {
             return (Level::Relation, group(vec![a, Doc::Line, text(format!("{operator} ")), b]));
         }
         match &e.node {
-            ExprNode::Nat(k) => atom(k.to_string()),
-            ExprNode::Bool(b) => atom(b.to_string()),
-            ExprNode::Unit => atom("⟨⟩"),
-            ExprNode::Var(name) => match self.meaning(e) {
+            Node::Nat(k) => atom(k.to_string()),
+            Node::Bool(b) => atom(b.to_string()),
+            Node::Unit => atom("⟨⟩"),
+            Node::Var(variable) => match self.meaning(e) {
                 Some(Meaning::Term(s)) => atom(s),
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 Some(Meaning::Message(parts)) => atom(format!("⟨{}⟩", parts.join(", "))),
                 Some(Meaning::Mailbox) => atom("mb_p"),
-                _ => atom(symbol(name)),
+                _ => atom(symbol(&variable.name)),
             },
-            ExprNode::Field(of, name) => self.field(of, name),
-            ExprNode::Index(..) => match self.meaning(e) {
+            Node::Field(of, member) => self.field(of, &member.name),
+            Node::Index(..) => match self.meaning(e) {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 _ => applied("state", e.children().into_iter().map(|c| self.at(c, Level::Any)).collect()),
             },
-            ExprNode::Call(name, args) => self.call(name, args),
-            ExprNode::Method(name, of, args) => self.method(name, of, args),
-            ExprNode::Op(Op::And, ..) => self.chain(e, Op::And, Level::And, "∧"),
-            ExprNode::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
-            ExprNode::Op(op, a, b) => self.arithmetic(*op, a, b),
-            ExprNode::Not(inner) => match self.relation(inner).map(|(a, op, b)| (a, negated(op), b)) {
+            Node::Call(callee, args) => self.call(*callee, args),
+            Node::Builtin(op, args) => self.builtin(*op, args),
+            Node::Op(Op::And, ..) => self.chain(e, Op::And, Level::And, "∧"),
+            Node::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
+            Node::Op(op, a, b) => self.arithmetic(*op, a, b),
+            Node::Not(inner) => match self.relation(inner).map(|(a, op, b)| (a, negated(op), b)) {
                 Some((a, Some(op), b)) => (Level::Relation, group(vec![a, Doc::Line, text(format!("{op} ")), b])),
                 _ => (Level::Relation, cat([text("¬"), self.at(inner, Level::Atom)])),
             },
-            ExprNode::Lambda(l) => {
-                let params: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
-                (Level::Any, cat([text(format!("{} ↦ ", params.join(", "))), self.shadowed(l).at(&l.body, Level::Any)]))
-            }
-            ExprNode::Struct(name, fields, _) => {
-                let fields = fields.iter().map(|(f, e)| cat([text(format!("{f}: ")), self.at(e, Level::Any)])).collect();
-                (Level::Atom, group(vec![text(format!("{name}{{")), separated(fields, ","), text("}")]))
-            }
-            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-                ("None", _) => atom("⊥"),
-                // `Some(None)` is not `None`: the one place where the wrapper must be seen.
-                ("Some", [(_, e)]) if !matches!(&e.node, ExprNode::Variant(n, _) if n == "None" || n == "Some") => self.formula(e),
-                (_, []) => atom(name.rsplit("::").next().unwrap_or(name)),
-                _ => applied(name.rsplit("::").next().unwrap_or(name), fields.iter().map(|(_, e)| self.at(e, Level::Any)).collect()),
-            },
-            ExprNode::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
-            ExprNode::If(..) => {
+            Node::Lambda(closure) => (Level::Any, cat([text(format!("{} ↦ ", parameters(closure))), self.body(closure, Level::Any)])),
+            Node::Construct(constructor, fields, base) => self.constructed(*constructor, fields, base.as_deref()),
+            Node::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
+            Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
                 by_cases(cases)
             }
-            ExprNode::LetCond(..) => (Level::And, self.condition(e).0),
-            ExprNode::Match(of, arms) => by_cases(self.arms(of, arms)),
-            ExprNode::Block(es) => self.block(es),
-            ExprNode::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
-            ExprNode::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),
+            Node::LetCond(..) => (Level::And, self.condition(e).0),
+            Node::Match(of, arms) => by_cases(self.arms(of, arms)),
+            Node::Block(es) => self.block(es),
+            Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
+            Node::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),
+        }
+    }
+
+    fn constructed(&self, constructor: Constructor, fields: &[(Member, Expr)], base: Option<&Expr>) -> Formula {
+        match (constructor, fields) {
+            (Constructor::Struct(name), _) => {
+                let fields = fields.iter().map(|(member, e)| cat([text(format!("{}: ", member.name)), self.at(e, Level::Any)]));
+                let base = base.map(|base| cat([text(".."), self.at(base, Level::Atom)]));
+                (Level::Atom, group(vec![text(format!("{name}{{")), separated(fields.chain(base).collect(), ","), text("}")]))
+            }
+            (Constructor::None, _) => atom("⊥"),
+            // `Some(None)` is not `None`: the one place where the wrapper must be seen.
+            (Constructor::Some, [(_, e)]) if !matches!(e.node, Node::Construct(Constructor::None | Constructor::Some, ..)) => {
+                self.formula(e)
+            }
+            (_, []) => atom(constructor.name()),
+            _ => applied(constructor.name(), fields.iter().map(|(_, e)| self.at(e, Level::Any)).collect()),
         }
     }
 
@@ -181,7 +208,7 @@ impl<'a> Notation<'a> {
         let mut parts = vec![];
         for (k, e) in es.iter().enumerate() {
             match &e.node {
-                ExprNode::Let(Pat::Bind(name), value) => {
+                Node::Let(Pattern::Bind(name), value) => {
                     let value = inner.at(value, Level::Atom).flat();
                     inner.scope.push((name.clone(), Meaning::Term(value)));
                 }
@@ -202,7 +229,7 @@ impl<'a> Notation<'a> {
     }
 
     fn arithmetic(&self, op: Op, a: &Expr, b: &Expr) -> Formula {
-        if let (Op::Mul, ExprNode::Nat(k)) = (op, &a.node) {
+        if let (Op::Mul, Node::Nat(k)) = (op, &a.node) {
             return (Level::Product, text(times(*k, &self.at(b, Level::Atom).flat())));
         }
         let (level, sign, right) = match op {
@@ -238,41 +265,36 @@ impl<'a> Notation<'a> {
 
     /// Comparisons, and the methods that are one.
     pub(super) fn relation(&self, e: &Expr) -> Option<Relation> {
+        use Builtin::{Context, Mailbox, Map, Phase, Set, Value};
         let term = |e: &Expr| self.at(e, Level::Sum);
-        match &e.node {
-            ExprNode::Op(op, a, b) => self.comparison(*op, a, b),
-            ExprNode::Method(name, of, args) => Some(match (name.as_str(), args.as_slice()) {
-                ("is_some" | "is_none", []) => {
-                    let heard = self.sender(of);
-                    match (name.as_str(), heard) {
-                        ("is_some", Some(q)) => (q, "∈", text("dom(mb_p)")),
-                        (_, Some(q)) => (q, "∉", text("dom(mb_p)")),
-                        ("is_some", None) => (term(of), "≠", text("⊥")),
-                        (_, None) => (term(of), "=", text("⊥")),
-                    }
-                }
-                ("is", [v]) => (term(of), "=", term(v)),
-                ("contains", [v]) => (term(v), "∈", term(of)),
-                ("is_subset", [s]) => (term(of), "⊆", term(s)),
-                ("leq", [s]) => (term(of), "⊑", term(s)),
-                ("is_empty", []) if self.meaning(of) == Some(Meaning::Mailbox) => (text("|mb_p|"), "=", text("0")),
-                ("is_empty", []) => (term(of), "=", text("∅")),
-                ("is_coordinator", []) => (text("p"), "=", text("Coord(φ)")),
-                ("is_first", []) => (term(of), "=", text("0")),
-                _ => return None,
-            }),
-            _ => None,
-        }
+        let (op, args) = match &e.node {
+            Node::Op(op, a, b) => return self.comparison(*op, a, b),
+            Node::Builtin(op, args) => (*op, args.as_slice()),
+            _ => return None,
+        };
+        Some(match (op, args) {
+            (Builtin::Option(op @ (OptionOp::IsSome | OptionOp::IsNone)), [option]) => match (op, self.sender(option)) {
+                (OptionOp::IsSome, Some(q)) => (q, "∈", text("dom(mb_p)")),
+                (_, Some(q)) => (q, "∉", text("dom(mb_p)")),
+                (OptionOp::IsSome, None) => (term(option), "≠", text("⊥")),
+                (_, None) => (term(option), "=", text("⊥")),
+            },
+            (Builtin::Option(OptionOp::Is), [option, value]) => (term(option), "=", term(value)),
+            (Set(SetOp::Contains), [set, element]) => (term(element), "∈", term(set)),
+            (Set(SetOp::IsSubset), [a, b]) => (term(a), "⊆", term(b)),
+            (Value(ValueOp::Leq), [a, b]) => (term(a), "⊑", term(b)),
+            (Mailbox(MailboxOp::IsEmpty), [mailbox]) if self.is_received(mailbox) => (text("|mb_p|"), "=", text("0")),
+            (Mailbox(MailboxOp::IsEmpty) | Set(SetOp::IsEmpty) | Map(MapOp::IsEmpty), [of]) => (term(of), "=", text("∅")),
+            (Context(ContextOp::IsCoordinator), _) => (text("p"), "=", text("Coord(φ)")),
+            (Phase(PhaseOp::IsFirst), [phase]) => (term(phase), "=", text("0")),
+            _ => return None,
+        })
     }
 
     /// `q` for `mailbox.from(q)`.
     fn sender(&self, e: &Expr) -> Option<Doc> {
-        match &e.node {
-            ExprNode::Method(name, of, args) if name == "from" && self.meaning(of) == Some(Meaning::Mailbox) => {
-                Some(self.at(args.first()?, Level::Sum))
-            }
-            _ => None,
-        }
+        let [mailbox, sender] = e.call_of(MailboxOp::From)? else { return None };
+        self.is_received(mailbox).then(|| self.at(sender, Level::Sum))
     }
 
     /// `a op b` with factors and summands of a cardinality on the left moved to the right: `3 * a > 2 * n` is `a > 2n/3`. Division is
@@ -296,12 +318,12 @@ impl<'a> Notation<'a> {
         if is_round(a) {
             // Rounds are numbered from 1 in the papers, from 0 in the text.
             let later = match &b.node {
-                ExprNode::Nat(k) => text((k + 1).to_string()),
+                Node::Nat(k) => text((k + 1).to_string()),
                 _ => cat([self.at(b, Level::Sum), text(" + 1")]),
             };
             return Some((text("r"), sign, later));
         }
-        if let ExprNode::Op(Op::Add, x, t) = &a.node
+        if let Node::Op(Op::Add, x, t) = &a.node
             && is_cardinality(x)
             && !is_cardinality(t)
         {
@@ -329,7 +351,7 @@ fn by_cases(cases: Vec<Case<'_, '_>>) -> Formula {
 /// The operands of a chain of one connective, left to right.
 pub(super) fn operands<'e>(e: &'e Expr, op: Op, out: &mut Vec<&'e Expr>) {
     match &e.node {
-        ExprNode::Op(found, a, b) if *found == op => {
+        Node::Op(found, a, b) if *found == op => {
             operands(a, op, out);
             operands(b, op, out);
         }
@@ -349,9 +371,9 @@ fn times(k: u64, of: &str) -> String {
 /// The literal factor and the rest: `2 * n` is (2, n).
 fn factor(e: &Expr) -> (u64, &Expr) {
     match &e.node {
-        ExprNode::Op(Op::Mul, k, x) => match (&k.node, &x.node) {
-            (ExprNode::Nat(k), _) => (*k, x),
-            (_, ExprNode::Nat(m)) => (*m, k),
+        Node::Op(Op::Mul, k, x) => match (&k.node, &x.node) {
+            (Node::Nat(k), _) => (*k, x),
+            (_, Node::Nat(m)) => (*m, k),
             _ => (1, e),
         },
         _ => (1, e),
@@ -359,11 +381,25 @@ fn factor(e: &Expr) -> (u64, &Expr) {
 }
 
 fn is_round(e: &Expr) -> bool {
-    matches!(&e.node, ExprNode::Method(name, _, args) if name == "round" && args.is_empty())
+    use Builtin::{Context, HeardOf, System};
+    matches!(e.node, Node::Builtin(Context(ContextOp::Round) | System(SystemOp::Round) | HeardOf(HeardOfOp::Round), _))
 }
 
 fn is_cardinality(e: &Expr) -> bool {
-    matches!(&e.node, ExprNode::Method(name, ..) if matches!(name.as_str(), "len" | "count" | "min_len"))
+    let Node::Builtin(op, _) = e.node else { return false };
+    matches!(
+        op,
+        Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)
+            | Builtin::Set(SetOp::Len | SetOp::Count)
+            | Builtin::Map(MapOp::Len)
+            | Builtin::System(SystemOp::Count)
+            | Builtin::HeardOf(HeardOfOp::Count | HeardOfOp::MinLen)
+    )
+}
+
+/// The value of `Some(value)`.
+pub(super) fn some(e: &Expr) -> Option<&Expr> {
+    if let Node::Construct(Constructor::Some, fields, _) = &e.node { fields.first().map(|(_, value)| value) } else { None }
 }
 
 /// `head: body`, broken behind the colon.
@@ -371,40 +407,26 @@ pub(super) fn quantifier(head: impl Into<String>, body: Doc) -> Formula {
     (Level::Any, group(vec![text(format!("{}:", head.into())), Doc::Line, body]))
 }
 
-/// The names that a pattern binds, in order.
-pub(super) fn bound(p: &Pat, out: &mut Vec<String>) {
-    match p {
-        Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
-        Pat::Bind(name) => out.push(name.clone()),
-        Pat::At(name, p) => {
-            out.push(name.clone());
-            bound(p, out);
-        }
-        Pat::Tuple(ps) => ps.iter().for_each(|p| bound(p, out)),
-        // Every alternative binds the same names.
-        Pat::Or(ps) => ps.iter().take(1).for_each(|p| bound(p, out)),
-        Pat::Variant(_, fields) | Pat::Struct(_, fields) => fields.iter().for_each(|(_, p)| bound(p, out)),
-    }
-}
-
 /// A pattern; `Some` is not printed, `None` is ⊥.
-pub(super) fn pattern(p: &Pat) -> String {
+pub(super) fn pattern(p: &Pattern) -> String {
     let list = |ps: Vec<String>| ps.join(", ");
     match p {
-        Pat::Wild => "_".into(),
-        Pat::Bind(name) => name.clone(),
-        Pat::At(name, p) => format!("{name} = {}", pattern(p)),
-        Pat::Nat(k) => k.to_string(),
-        Pat::Bool(b) => b.to_string(),
-        Pat::Tuple(ps) => format!("⟨{}⟩", list(ps.iter().map(pattern).collect())),
-        Pat::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-            ("None", _) => "⊥".into(),
-            ("Some", [(_, p)]) => pattern(p),
-            (_, []) => name.rsplit("::").next().unwrap_or(name).into(),
-            _ => format!("{}({})", name.rsplit("::").next().unwrap_or(name), list(fields.iter().map(|(_, p)| pattern(p)).collect())),
+        Pattern::Wild => "_".into(),
+        Pattern::Bind(variable) => variable.name.to_string(),
+        Pattern::At(variable, p) => format!("{} = {}", variable.name, pattern(p)),
+        Pattern::Nat(k) => k.to_string(),
+        Pattern::Bool(b) => b.to_string(),
+        Pattern::Tuple(ps) => format!("⟨{}⟩", list(ps.iter().map(pattern).collect())),
+        Pattern::Construct(constructor, fields) => match (constructor, fields.as_slice()) {
+            (Constructor::Struct(name), _) => {
+                format!("{name}{{{}}}", list(fields.iter().map(|(member, p)| format!("{}: {}", member.name, pattern(p))).collect()))
+            }
+            (Constructor::None, _) => "⊥".into(),
+            (Constructor::Some, [(_, p)]) => pattern(p),
+            (_, []) => constructor.name().into(),
+            _ => format!("{}({})", constructor.name(), list(fields.iter().map(|(_, p)| pattern(p)).collect())),
         },
-        Pat::Struct(name, fields) => format!("{name}{{{}}}", list(fields.iter().map(|(f, p)| format!("{f}: {}", pattern(p))).collect())),
-        Pat::Or(ps) => ps.iter().map(pattern).collect::<Vec<_>>().join(" or "),
+        Pattern::Or(ps) => ps.iter().map(pattern).collect::<Vec<_>>().join(" or "),
     }
 }
 

@@ -1,10 +1,13 @@
 //! The specification: communication predicates, properties, invariants by boundary, the ladder of progress, definitions.
 
-use super::formula::{Level, Meaning, Notation};
+use super::calls::is_inlined;
+use super::formula::{Level, Notation};
 use super::layout::{Doc, cat, text};
 use super::steps::Listing;
-use super::{of_spec, round_number, scope};
-use crate::ir::{Algorithm, Boundary, Expr, ExprNode, Function, SpecKind, SpecText};
+use super::{of_helper, of_spec, round_number};
+use crate::ir::{Boundary, SpecKind, SpecText};
+use crate::typed::{Function, Node, Typed};
+use std::collections::BTreeSet;
 
 /// The body of a function as a formula.
 pub(super) fn function_body(notation: &Notation<'_>, f: &Function) -> Doc {
@@ -14,18 +17,20 @@ pub(super) fn function_body(notation: &Notation<'_>, f: &Function) -> Doc {
     }
 }
 
-/// The formula of a specification function.
-pub(super) fn body(algorithm: &Algorithm, spec: &SpecText) -> Doc {
-    function_body(&of_spec(algorithm, spec), &spec.function)
+/// The formula of a specification function of `typed.source`.
+pub(super) fn body(typed: &Typed, spec: &SpecText) -> Doc {
+    let index = typed.source.specs.iter().position(|known| std::ptr::eq(known, spec)).expect("it is borrowed from this algorithm");
+    let function = &typed.specs[index].function;
+    function_body(&of_spec(typed, spec, function), function)
 }
 
 /// `name: formula`, with the documentation above it.
-fn entry(listing: &mut Listing, indent: usize, algorithm: &Algorithm, spec: &SpecText) {
+fn entry(listing: &mut Listing, indent: usize, typed: &Typed, spec: &SpecText) {
     listing.line(indent, text(format!("{}:", spec.name)));
     if !spec.doc.is_empty() {
         listing.prose(indent + 1, &format!("“{}”", spec.doc));
     }
-    listing.line(indent + 1, body(algorithm, spec));
+    listing.line(indent + 1, body(typed, spec));
 }
 
 fn joined(names: &[String]) -> String {
@@ -36,37 +41,35 @@ fn joined(names: &[String]) -> String {
     }
 }
 
-pub(super) fn specification(listing: &mut Listing, algorithm: &Algorithm) {
-    predicates(listing, algorithm);
-    good_phases(listing, algorithm);
-    properties(listing, algorithm);
-    invariants(listing, algorithm);
-    lemmas(listing, algorithm);
-    ladder(listing, algorithm);
+pub(super) fn specification(listing: &mut Listing, typed: &Typed) {
+    predicates(listing, typed);
+    good_phases(listing, typed);
+    properties(listing, typed);
+    invariants(listing, typed);
+    lemmas(listing, typed);
+    ladder(listing, typed);
 }
 
-fn of_kind(algorithm: &Algorithm, test: impl Fn(&SpecKind) -> bool) -> Vec<&SpecText> {
-    algorithm.specs.iter().filter(|s| test(&s.kind)).collect()
+fn of_kind(typed: &Typed, test: impl Fn(&SpecKind) -> bool) -> Vec<&SpecText> {
+    typed.source.specs.iter().filter(|s| test(&s.kind)).collect()
 }
 
-fn predicates(listing: &mut Listing, algorithm: &Algorithm) {
-    let safety = of_kind(algorithm, |k| *k == SpecKind::Safety);
+fn predicates(listing: &mut Listing, typed: &Typed) {
+    let safety = of_kind(typed, |k| *k == SpecKind::Safety);
     if safety.is_empty() {
         listing.line(0, text("Communication predicate for safety: none; any messages may be missing in any round"));
         listing.blank();
         return;
     }
-    let blocks = |e: &Expr| matches!(&e.node, ExprNode::Variant(name, _) if name == "Progress::Block");
-    let waits = algorithm.rounds.iter().all(|r| r.ready.as_ref().is_some_and(|f| f.body.as_ref().is_ok_and(|body| body.any(&blocks))));
-    let basis = if waits { "enforced by waiting in every round" } else { "assumed of the network" };
+    let basis = if typed.blocks_in_every_round() { "enforced by waiting in every round" } else { "assumed of the network" };
     listing.line(0, text(format!("Communication predicate for safety, in every round ({basis}):")));
-    safety.into_iter().for_each(|spec| entry(listing, 1, algorithm, spec));
+    safety.into_iter().for_each(|spec| entry(listing, 1, typed, spec));
     listing.blank();
 }
 
-fn good_phases(listing: &mut Listing, algorithm: &Algorithm) {
-    let liveness = of_kind(algorithm, |k| matches!(k, SpecKind::Liveness { .. }));
-    grouped(listing, algorithm, "Communication predicate for liveness, a good phase:", liveness, |spec| {
+fn good_phases(listing: &mut Listing, typed: &Typed) {
+    let liveness = of_kind(typed, |k| matches!(k, SpecKind::Liveness { .. }));
+    grouped(listing, typed, "Communication predicate for liveness, a good phase:", liveness, |spec| {
         let SpecKind::Liveness { rounds, stage } = &spec.kind else { return in_rounds(&[]) };
         let place = in_rounds(rounds);
         stage.map_or_else(|| place.clone(), |stage| format!("{place}, for stage {stage}"))
@@ -81,7 +84,7 @@ fn in_rounds(rounds: &[String]) -> String {
 }
 
 /// A section with a heading for each `place`.
-fn grouped(listing: &mut Listing, algorithm: &Algorithm, title: &str, specs: Vec<&SpecText>, place: impl Fn(&SpecText) -> String) {
+fn grouped(listing: &mut Listing, typed: &Typed, title: &str, specs: Vec<&SpecText>, place: impl Fn(&SpecText) -> String) {
     if specs.is_empty() {
         return;
     }
@@ -96,43 +99,43 @@ fn grouped(listing: &mut Listing, algorithm: &Algorithm, title: &str, specs: Vec
     }
     for (head, specs) in groups {
         listing.line(1, text(format!("{head}:")));
-        specs.into_iter().for_each(|spec| entry(listing, 2, algorithm, spec));
+        specs.into_iter().for_each(|spec| entry(listing, 2, typed, spec));
     }
     listing.blank();
 }
 
-fn properties(listing: &mut Listing, algorithm: &Algorithm) {
-    for problem in &algorithm.problems {
+fn properties(listing: &mut Listing, typed: &Typed) {
+    for problem in &typed.source.problems {
         listing.line(0, text(format!("Problem: {problem}")));
         let claimed = |s: &&SpecText| s.problem.as_ref() == Some(problem) && matches!(s.kind, SpecKind::Property | SpecKind::Termination);
-        algorithm.specs.iter().filter(claimed).for_each(|spec| entry(listing, 1, algorithm, spec));
+        typed.source.specs.iter().filter(claimed).for_each(|spec| entry(listing, 1, typed, spec));
         listing.blank();
     }
     let own = |s: &&SpecText| {
-        let listed = s.problem.as_ref().is_some_and(|p| algorithm.problems.contains(p));
+        let listed = s.problem.as_ref().is_some_and(|p| typed.source.problems.contains(p));
         !listed && matches!(s.kind, SpecKind::Property | SpecKind::Termination)
     };
-    let own: Vec<&SpecText> = algorithm.specs.iter().filter(own).collect();
+    let own: Vec<&SpecText> = typed.source.specs.iter().filter(own).collect();
     if !own.is_empty() {
         listing.line(0, text("Properties"));
-        own.into_iter().for_each(|spec| entry(listing, 1, algorithm, spec));
+        own.into_iter().for_each(|spec| entry(listing, 1, typed, spec));
         listing.blank();
     }
 }
 
-fn lemmas(listing: &mut Listing, algorithm: &Algorithm) {
-    let lemmas = of_kind(algorithm, |k| matches!(k, SpecKind::Lemma { .. }));
-    grouped(listing, algorithm, "Lemmas:", lemmas, |spec| match &spec.kind {
+fn lemmas(listing: &mut Listing, typed: &Typed) {
+    let lemmas = of_kind(typed, |k| matches!(k, SpecKind::Lemma { .. }));
+    grouped(listing, typed, "Lemmas:", lemmas, |spec| match &spec.kind {
         SpecKind::Lemma { rounds } => in_rounds(rounds),
         _ => in_rounds(&[]),
     });
 }
 
-fn invariants(listing: &mut Listing, algorithm: &Algorithm) {
-    let first: Vec<String> = algorithm.rounds.iter().take(1).map(|r| r.name.clone()).collect();
+fn invariants(listing: &mut Listing, typed: &Typed) {
+    let first: Vec<String> = typed.source.rounds.iter().take(1).map(|r| r.name.clone()).collect();
     let mut groups: Vec<(Vec<String>, Vec<&SpecText>)> = vec![];
     let mut always = vec![];
-    for spec in &algorithm.specs {
+    for spec in &typed.source.specs {
         let SpecKind::Invariant(boundary) = &spec.kind else { continue };
         let rounds = match boundary {
             Boundary::Always => {
@@ -150,26 +153,26 @@ fn invariants(listing: &mut Listing, algorithm: &Algorithm) {
     if always.is_empty() && groups.is_empty() {
         return;
     }
-    let place = |name: &String| algorithm.rounds.iter().position(|r| r.name == *name);
+    let place = |name: &String| typed.source.rounds.iter().position(|r| r.name == *name);
     groups.sort_by_key(|(rounds, _)| rounds.iter().map(place).collect::<Vec<_>>());
     listing.line(0, text("Invariants"));
     if !always.is_empty() {
         listing.line(1, text("always:"));
-        always.into_iter().for_each(|spec| entry(listing, 2, algorithm, spec));
+        always.into_iter().for_each(|spec| entry(listing, 2, typed, spec));
     }
     for (rounds, specs) in groups {
         let number = |name: &String| match place(name) {
-            Some(k) if algorithm.rounds.len() > 1 => format!("{name} (r = {})", round_number(algorithm, k)),
+            Some(k) if typed.source.rounds.len() > 1 => format!("{name} (r = {})", round_number(&typed.source, k)),
             _ => name.clone(),
         };
         listing.line(1, text(format!("before {}:", joined(&rounds.iter().map(number).collect::<Vec<_>>()))));
-        specs.into_iter().for_each(|spec| entry(listing, 2, algorithm, spec));
+        specs.into_iter().for_each(|spec| entry(listing, 2, typed, spec));
     }
     listing.blank();
 }
 
-fn ladder(listing: &mut Listing, algorithm: &Algorithm) {
-    let stages = of_kind(algorithm, |k| matches!(k, SpecKind::Progress { .. }));
+fn ladder(listing: &mut Listing, typed: &Typed) {
+    let stages = of_kind(typed, |k| matches!(k, SpecKind::Progress { .. }));
     let stage_of = |s: &SpecText| if let SpecKind::Progress { stage, .. } = s.kind { stage } else { 0 };
     let last = stages.iter().map(|s| stage_of(s)).max().unwrap_or(0);
     if last == 0 {
@@ -187,34 +190,35 @@ fn ladder(listing: &mut Listing, algorithm: &Algorithm) {
             if !spec.doc.is_empty() {
                 listing.prose(3, &format!("“{}”", spec.doc));
             }
-            listing.line(3, body(algorithm, spec));
+            listing.line(3, body(typed, spec));
         }
     }
     listing.blank();
 }
 
 /// Helpers that are not printed where they are called.
-pub(super) fn definitions(listing: &mut Listing, algorithm: &Algorithm) {
-    let mentioned = |name: &str| {
-        let calls = |e: &Expr| matches!(&e.node, ExprNode::Call(n, _) | ExprNode::Method(n, ..) if n == name);
-        algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&calls)))
-    };
-    let short = |f: &Function| f.params.first().is_some_and(|p| p == "self") && f.body.as_ref().is_ok_and(super::methods::is_inlined);
-    let long: Vec<&Function> = algorithm.functions.iter().filter(|f| mentioned(&f.name) && !short(f)).collect();
-    let of_specs: Vec<&SpecText> = of_kind(algorithm, |k| *k == SpecKind::Helper).into_iter().filter(|s| mentioned(&s.name)).collect();
-    if long.is_empty() && of_specs.is_empty() {
+pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
+    let mut called = BTreeSet::new();
+    for body in typed.all_functions().filter_map(|f| f.body.as_ref().ok()) {
+        body.walk(&mut |e| {
+            if let Node::Call(callee, _) = e.node {
+                called.insert(callee.index);
+            }
+        });
+    }
+    let defined: Vec<&Function> = called.into_iter().map(|index| &typed.helpers[index]).filter(|f| !is_inlined(f)).collect();
+    if defined.is_empty() {
         return;
     }
     listing.line(0, text("Definitions"));
-    for f in long {
-        let own = f.params.first().is_some_and(|p| p == "self");
-        let meanings = if own { scope(f, [Meaning::State("", "p".into())]) } else { vec![] };
-        let (name, rest) = if own { (format!("{}_p", f.name), &f.params[1..]) } else { (f.name.clone(), &f.params[..]) };
-        let name = if own && rest.is_empty() { name } else { format!("{name}({})", rest.join(", ")) };
-        listing.line(1, cat([text(format!("{name} = ")), function_body(&Notation::new(algorithm, meanings), f)]));
-    }
-    for spec in of_specs {
-        listing.line(1, cat([text(format!("{}({}) = ", spec.name, spec.function.params.join(", "))), body(algorithm, spec)]));
+    for f in defined {
+        let params: Vec<&str> = f.params.iter().map(|param| &*param.name).collect();
+        let head = match params.as_slice() {
+            [_] if f.is_method() => format!("{}_p", f.name),
+            [_, rest @ ..] if f.is_method() => format!("{}_p({})", f.name, rest.join(", ")),
+            _ => format!("{}({})", f.name, params.join(", ")),
+        };
+        listing.line(1, cat([text(format!("{head} = ")), function_body(&of_helper(typed, f), f)]));
     }
     listing.blank();
 }

@@ -7,10 +7,12 @@
 //!     x_p := v
 //! ```
 
-use super::formula::{Case, Level, Meaning, Notation, bound, operands, pattern};
-use super::layout::{Doc, cat, group, infix, separated, text, words};
+use super::calls::parameters;
+use super::formula::{Case, Level, Meaning, Names, Notation, operands, pattern, symbol};
+use super::layout::{Doc, cat, group, infix, text, words};
 use super::{INDENT, WIDTH};
-use crate::ir::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat};
+use crate::ir::Op;
+use crate::typed::{Arm, Builtin, Constructor, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node, Pattern, SetOp};
 
 /// Lines of text, each no wider than [`WIDTH`] where it can be broken.
 #[derive(Default)]
@@ -36,44 +38,41 @@ fn bracketed(message: &str) -> String {
     if message.starts_with('⟨') { message.to_string() } else { format!("⟨{message}⟩") }
 }
 
-type Names = Vec<(String, Meaning)>;
-
 impl<'a> Notation<'a> {
     /// When `p` matches what is printed as `of`, and what the names in it then stand for.
-    pub(super) fn matching(&self, p: &Pat, of: &str) -> (Vec<Doc>, Names) {
+    pub(super) fn matching(&self, p: &Pattern, of: &str) -> (Vec<Doc>, Names) {
         let mut found = (vec![], vec![]);
         self.matches(p, of, &mut found);
         found
     }
 
-    fn matches(&self, p: &Pat, of: &str, found: &mut (Vec<Doc>, Names)) {
+    fn matches(&self, p: &Pattern, of: &str, found: &mut (Vec<Doc>, Names)) {
         match p {
-            Pat::Wild => {}
-            Pat::Bind(name) => found.1.push((name.clone(), Meaning::Term(of.to_string()))),
-            Pat::At(name, p) => {
+            Pattern::Wild => {}
+            Pattern::Bind(name) => found.1.push((name.clone(), Meaning::Term(of.to_string()))),
+            Pattern::At(name, p) => {
                 found.1.push((name.clone(), Meaning::Term(of.to_string())));
                 self.matches(p, of, found);
             }
-            Pat::Nat(k) => found.0.push(text(format!("{of} = {k}"))),
-            Pat::Bool(b) => found.0.push(text(if *b { of.to_string() } else { format!("¬{of}") })),
-            Pat::Tuple(ps) => {
+            Pattern::Nat(k) => found.0.push(text(format!("{of} = {k}"))),
+            Pattern::Bool(b) => found.0.push(text(if *b { of.to_string() } else { format!("¬{of}") })),
+            Pattern::Tuple(ps) => {
                 for (k, p) in ps.iter().enumerate() {
                     self.matches(p, &self.component(of, &k.to_string()), found);
                 }
             }
-            Pat::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-                ("None", _) => found.0.push(text(format!("{of} = ⊥"))),
-                ("Some", [(_, p)]) => {
-                    found.0.push(text(format!("{of} ≠ ⊥")));
-                    self.matches(p, of, found);
+            Pattern::Construct(Constructor::None, _) => found.0.push(text(format!("{of} = ⊥"))),
+            Pattern::Construct(Constructor::Some, fields) => {
+                found.0.push(text(format!("{of} ≠ ⊥")));
+                fields.iter().for_each(|(_, p)| self.matches(p, of, found));
+            }
+            Pattern::Construct(constructor, fields) => {
+                if !matches!(constructor, Constructor::Struct(_)) {
+                    found.0.push(text(format!("{of} is {}", constructor.name())));
                 }
-                _ => {
-                    found.0.push(text(format!("{of} is {}", name.rsplit("::").next().unwrap_or(name))));
-                    fields.iter().for_each(|(f, p)| self.matches(p, &format!("{of}.{f}"), found));
-                }
-            },
-            Pat::Struct(_, fields) => fields.iter().for_each(|(f, p)| self.matches(p, &format!("{of}.{f}"), found)),
-            Pat::Or(ps) => {
+                fields.iter().for_each(|(member, p)| self.matches(p, &format!("{of}.{}", member.name), found));
+            }
+            Pattern::Or(ps) => {
                 let each: Vec<(Vec<Doc>, Names)> = ps.iter().map(|p| self.matching(p, of)).collect();
                 found.1.extend(each.first().map(|(_, names)| names.clone()).unwrap_or_default());
                 found.0.push(infix(each.into_iter().map(|(c, _)| infix(c, "∧")).collect(), "∨"));
@@ -89,7 +88,7 @@ impl<'a> Notation<'a> {
         let (mut inner, mut conditions) = (self.clone(), vec![]);
         for part in parts {
             match &part.node {
-                ExprNode::LetCond(p, of) => {
+                Node::LetCond(p, of) => {
                     let (condition, names) = inner.let_condition(p, of);
                     conditions.extend(condition);
                     inner.scope.extend(names);
@@ -101,11 +100,11 @@ impl<'a> Notation<'a> {
     }
 
     /// `let p = of` as a condition. What is asked of a mailbox is said in words.
-    fn let_condition(&self, p: &Pat, of: &Expr) -> (Vec<Doc>, Names) {
-        if let (Pat::Variant(some, fields), ExprNode::Method(name, mailbox, args)) = (p, &of.node)
-            && let ("Some", [(_, p)]) = (some.as_str(), fields.as_slice())
-            && self.meaning(mailbox) == Some(Meaning::Mailbox)
-            && let Some(found) = self.received(p, name, args)
+    fn let_condition(&self, p: &Pattern, of: &Expr) -> (Vec<Doc>, Names) {
+        if let (Pattern::Construct(Constructor::Some, fields), Node::Builtin(Builtin::Mailbox(op), args)) = (p, &of.node)
+            && let ([(_, p)], [mailbox, args @ ..]) = (fields.as_slice(), args.as_slice())
+            && self.is_received(mailbox)
+            && let Some(found) = self.received(p, *op, args)
         {
             return found;
         }
@@ -116,37 +115,33 @@ impl<'a> Notation<'a> {
 
     /// A name for a field is the field's old value: where the field is assigned the name must stay.
     fn kept(&self, (mut conditions, mut names): (Vec<Doc>, Names)) -> (Vec<Doc>, Names) {
-        for (name, meaning) in &mut names {
+        for (variable, meaning) in &mut names {
             if let Meaning::Term(of) = meaning
                 && self.assigned.contains(of)
             {
-                conditions.push(text(format!("{name} = {of}")));
-                *meaning = Meaning::Term(name.clone());
+                conditions.push(text(format!("{} = {of}", variable.name)));
+                *meaning = Meaning::Term(variable.name.to_string());
             }
         }
         (conditions, names)
     }
 
-    /// "⟨v⟩ is received from q" and the like, for `Some(p) = mailbox.name(args)`.
-    fn received(&self, p: &Pat, name: &str, args: &[Expr]) -> Option<(Vec<Doc>, Names)> {
-        let said = |what: String, p: &Pat| {
-            let mut names = vec![];
-            bound(p, &mut names);
-            (vec![words(&what)], names.into_iter().map(|n| (n.clone(), Meaning::Term(n))).collect::<Names>())
-        };
+    /// "⟨v⟩ is received from q" and the like, for `Some(p) = mailbox.op(args)`.
+    fn received(&self, p: &Pattern, op: MailboxOp, args: &[Expr]) -> Option<(Vec<Doc>, Names)> {
+        let said = |what: String, p: &Pattern| (vec![words(&what)], Meaning::by_name(p));
         let shown = pattern(p);
-        match (name, args) {
-            ("from", [q]) => Some(said(format!("{} is received from {}", bracketed(&shown), self.at(q, Level::Any).flat()), p)),
-            (_, []) => Some(said(format!("{shown} is {}", self.of_mailbox(name, args)?.1.flat()), p)),
-            ("pick" | "max_by_key" | "min_by_key", [key]) => {
-                let ExprNode::Lambda(l) = &key.node else { return None };
-                let (shown, mut names) = self.chosen(p, l)?;
-                let key = self.with(names.clone()).at(&l.body, Level::Any).flat();
-                let what = match (name, key.as_str()) {
-                    ("pick", "true") => format!("{} is one of the messages received", bracketed(&shown)),
-                    ("pick", _) => format!("{} is received with {key}", bracketed(&shown)),
-                    ("max_by_key", _) => format!("{} is one of those received with the largest {key}", bracketed(&shown)),
-                    _ => format!("{} is one of those received with the smallest {key}", bracketed(&shown)),
+        match (op, args) {
+            (MailboxOp::From, [q]) => Some(said(format!("{} is received from {}", bracketed(&shown), self.at(q, Level::Any).flat()), p)),
+            (_, []) => Some(said(format!("{shown} is {}", self.of_mailbox(op, args)?.1.flat()), p)),
+            (MailboxOp::Pick | MailboxOp::MaxByKey | MailboxOp::MinByKey, [key]) => {
+                let closure = key.closure()?;
+                let (shown, mut names) = self.chosen(p, closure)?;
+                let (shown, key) = (bracketed(&shown), self.with(names.clone()).at(&closure.body, Level::Any).flat());
+                let what = match op {
+                    MailboxOp::Pick if closure.body.node == Node::Bool(true) => format!("{shown} is one of the messages received"),
+                    MailboxOp::Pick => format!("{shown} is received with {key}"),
+                    MailboxOp::MaxByKey => format!("{shown} is one of those received with the largest {key}"),
+                    _ => format!("{shown} is one of those received with the smallest {key}"),
                 };
                 let (conditions, own) = said(what, p);
                 names.extend(own);
@@ -158,14 +153,14 @@ impl<'a> Notation<'a> {
 
     /// The message that `p` takes apart and the closure `l` looks at, printed once with the names of both; and what the names of the
     /// closure stand for.
-    fn chosen(&self, p: &Pat, l: &Lambda) -> Option<(String, Names)> {
+    fn chosen(&self, p: &Pattern, l: &Lambda) -> Option<(String, Names)> {
         let (theirs, _) = l.params.first()?;
         match (stripped(p), theirs) {
-            (Pat::Tuple(mine), Pat::Tuple(theirs)) if mine.len() == theirs.len() => {
+            (Pattern::Tuple(mine), Pattern::Tuple(theirs)) if mine.len() == theirs.len() => {
                 let mut names = vec![];
                 let each = mine.iter().map(stripped).zip(theirs).map(|pair| match pair {
-                    (Pat::Wild, theirs) => pattern(theirs),
-                    (mine, Pat::Bind(name)) => {
+                    (Pattern::Wild, theirs) => pattern(theirs),
+                    (mine, Pattern::Bind(name)) => {
                         names.push((name.clone(), Meaning::Term(pattern(mine))));
                         pattern(mine)
                     }
@@ -174,19 +169,19 @@ impl<'a> Notation<'a> {
                 let shown = format!("⟨{}⟩", each.collect::<Vec<_>>().join(", "));
                 Some((shown, names))
             }
-            (Pat::Tuple(mine), Pat::Bind(name)) => {
-                let part = |(k, p): (usize, &Pat)| match stripped(p) {
-                    Pat::Wild => self.components.get(k).cloned().unwrap_or_else(|| format!("{name}.{k}")),
+            (Pattern::Tuple(mine), Pattern::Bind(name)) => {
+                let part = |(k, p): (usize, &Pattern)| match stripped(p) {
+                    Pattern::Wild => self.components.get(k).cloned().unwrap_or_else(|| format!("{}.{k}", name.name)),
                     p => pattern(p),
                 };
                 let parts: Vec<String> = mine.iter().enumerate().map(part).collect();
                 Some((format!("⟨{}⟩", parts.join(", ")), vec![(name.clone(), Meaning::Message(parts))]))
             }
-            (Pat::Bind(mine), theirs) => {
-                let (_, names) = self.matching(theirs, mine);
-                Some((mine.clone(), names))
+            (Pattern::Bind(mine), theirs) => {
+                let (_, names) = self.matching(theirs, &mine.name);
+                Some((mine.name.to_string(), names))
             }
-            (Pat::Wild, theirs) => Some((pattern(theirs), vec![])),
+            (Pattern::Wild, theirs) => Some((pattern(theirs), vec![])),
             _ => None,
         }
     }
@@ -196,7 +191,7 @@ impl<'a> Notation<'a> {
         let value = self.at(of, Level::Sum).flat();
         let case = |arm: &'e Arm| {
             let (conditions, names) = match (&of.node, &arm.pat) {
-                (ExprNode::Tuple(es), Pat::Tuple(ps)) if es.len() == ps.len() => {
+                (Node::Tuple(es), Pattern::Tuple(ps)) if es.len() == ps.len() => {
                     let mut found = (vec![], vec![]);
                     es.iter().zip(ps).for_each(|(e, p)| self.matches(p, &self.at(e, Level::Sum).flat(), &mut found));
                     found
@@ -214,7 +209,7 @@ impl<'a> Notation<'a> {
     /// The cases of an `if`, with those of `else if` behind it.
     pub(super) fn branches<'e>(&self, e: &'e Expr, out: &mut Vec<Case<'a, 'e>>) {
         match &e.node {
-            ExprNode::If(c, a, b) => {
+            Node::If(c, a, b) => {
                 let (condition, inner) = self.condition(c);
                 out.push((Some(condition), inner, a));
                 self.branches(b, out);
@@ -226,98 +221,92 @@ impl<'a> Notation<'a> {
     /// Prints a statement of `init` or `update`.
     pub(super) fn statement(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
         match &e.node {
-            ExprNode::Unit => {}
-            ExprNode::Block(es) => {
+            Node::Unit => {}
+            Node::Block(es) => {
                 let scope = self.scope.len();
                 es.iter().for_each(|e| self.statement(listing, indent, e));
                 self.scope.truncate(scope);
             }
-            ExprNode::If(..) => {
+            Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
                 print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
             }
-            ExprNode::Match(of, arms) => {
+            Node::Match(of, arms) => {
                 let cases = self.arms(of, arms);
                 print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.statement(listing, indent, body));
             }
-            ExprNode::Let(p, value) => {
+            Node::Let(p, value) => {
                 listing.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
-                let mut names = vec![];
-                bound(p, &mut names);
-                self.scope.extend(names.into_iter().map(|n| (n.clone(), Meaning::Term(n))));
+                self.scope.extend(Meaning::by_name(p));
             }
-            ExprNode::Set(place, value) => {
-                listing.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)]))
-            }
-            ExprNode::Method(name, of, args) if name == "insert" || name == "remove" => {
-                let place = self.at(of, Level::Sum).flat();
-                let args: Vec<String> = args.iter().map(|e| self.at(e, Level::Any).flat()).collect();
-                listing.line(
-                    indent,
-                    text(match (name.as_str(), args.as_slice()) {
-                        ("insert", [k, v]) => format!("{place}({k}) := {v}"),
-                        ("insert", _) => format!("{place} := {place} ∪ {{{}}}", args.join(", ")),
-                        _ => format!("{place} := {place} ∖ {{{}}}", args.join(", ")),
-                    }),
-                );
-            }
-            ExprNode::Struct(_, fields, _) => {
-                for (name, value) in fields {
-                    listing.line(indent, cat([text(format!("{}_p := ", super::formula::symbol(name))), self.at(value, Level::Any)]));
+            Node::Set(place, value) => listing.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)])),
+            Node::Builtin(op, args) => listing.line(indent, self.mutation(*op, args).unwrap_or_else(|| self.at(e, Level::Any))),
+            Node::Construct(Constructor::Struct(_), fields, base) => {
+                for (member, value) in fields {
+                    listing.line(indent, cat([text(format!("{}_p := ", symbol(&member.name))), self.at(value, Level::Any)]));
+                }
+                if let Some(base) = base {
+                    listing.line(indent, cat([text("the other variables as in "), self.at(base, Level::Any)]));
                 }
             }
             _ => listing.line(indent, self.at(e, Level::Any)),
         }
     }
 
+    /// An operation that changes a set or a map, as an assignment.
+    fn mutation(&self, op: Builtin, args: &[Expr]) -> Option<Doc> {
+        let (place, args) = args.split_first()?;
+        let (place, term) = (self.at(place, Level::Sum).flat(), |e: &Expr| self.at(e, Level::Any).flat());
+        Some(text(match (op, args) {
+            (Builtin::Map(MapOp::Insert), [key, value]) => format!("{place}({}) := {}", term(key), term(value)),
+            (Builtin::Set(SetOp::Insert), [element]) => format!("{place} := {place} ∪ {{{}}}", term(element)),
+            (Builtin::Set(SetOp::Remove) | Builtin::Map(MapOp::Remove), [key]) => format!("{place} := {place} ∖ {{{}}}", term(key)),
+            _ => return None,
+        }))
+    }
+
     /// Prints what is sent. Sending nothing is not printed, as in the papers.
     pub(super) fn sending(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
         match &e.node {
-            ExprNode::If(..) => {
+            Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
                 print_cases(listing, indent, without_silence(cases), &|listing, indent, inner, body| inner.sending(listing, indent, body));
             }
-            ExprNode::Match(of, arms) => {
+            Node::Match(of, arms) => {
                 let cases = without_silence(self.arms(of, arms));
                 print_cases(listing, indent, cases, &|listing, indent, inner, body| inner.sending(listing, indent, body));
             }
-            ExprNode::Block(es) => match es.split_last() {
+            Node::Block(es) => match es.split_last() {
                 Some((last, first)) => {
                     first.iter().for_each(|e| self.statement(listing, indent, e));
                     self.sending(listing, indent, last);
                 }
                 None => listing.line(indent, text("send nothing")),
             },
-            ExprNode::Call(name, args) => listing.line(indent, self.sent(name, args)),
-            _ => listing.line(indent, cat([text("send as "), self.at(e, Level::Any)])),
+            _ => listing.line(indent, self.sent(e).unwrap_or_else(|| cat([text("send as "), self.at(e, Level::Any)]))),
         }
     }
 
-    fn sent(&self, name: &str, args: &[Expr]) -> Doc {
+    fn sent(&self, e: &Expr) -> Option<Doc> {
+        let Node::Builtin(Builtin::Function(op), args) = &e.node else { return None };
         let message = |e: &Expr| match &e.node {
-            ExprNode::Unit => text("an empty message"),
+            Node::Unit => text("an empty message"),
             _ => text(bracketed(&self.at(e, Level::Any).flat())),
         };
-        match (name, args) {
-            ("silent", _) => text("send nothing"),
-            ("broadcast", [m]) => cat([text("send "), message(m), text(" to all processes")]),
-            ("to", [q, m]) => cat([text("send "), message(m), text(" to "), self.at(q, Level::Any)]),
-            ("to_all", [set, m]) => cat([text("send "), message(m), text(" to every q ∈ "), self.at(set, Level::Sum)]),
-            ("each", [set, each]) => match &each.node {
-                ExprNode::Lambda(l) => {
-                    let q: Vec<String> = l.params.iter().map(|(p, _)| pattern(p)).collect();
-                    let head = format!("to every {} ∈ {} send, unless it is ⊥,", q.join(", "), self.at(set, Level::Sum).flat());
-                    group(vec![text(head), Doc::Line, self.shadowed(l).at(&l.body, Level::Any)])
-                }
-                _ => cat([text("send "), self.at(each, Level::Any)]),
-            },
-            _ => cat([
-                text("send "),
-                separated(vec![text(name), separated(args.iter().map(|e| self.at(e, Level::Any)).collect(), ",")], ":"),
-            ]),
-        }
+        Some(match (op, args.as_slice()) {
+            (FunctionOp::Silent, _) => text("send nothing"),
+            (FunctionOp::Broadcast, [m]) => cat([text("send "), message(m), text(" to all processes")]),
+            (FunctionOp::To, [q, m]) => cat([text("send "), message(m), text(" to "), self.at(q, Level::Any)]),
+            (FunctionOp::ToAll, [set, m]) => cat([text("send "), message(m), text(" to every q ∈ "), self.at(set, Level::Sum)]),
+            (FunctionOp::Each, [set, each]) => {
+                let closure = each.closure()?;
+                let head = format!("to every {} ∈ {} send, unless it is ⊥,", parameters(closure), self.at(set, Level::Sum).flat());
+                group(vec![text(head), Doc::Line, self.body(closure, Level::Any)])
+            }
+            _ => return None,
+        })
     }
 
     /// When the round is left: "Advance at once when ..; at the deadline otherwise."
@@ -340,11 +329,11 @@ impl<'a> Notation<'a> {
 
     fn leave(&self, e: &Expr) -> Doc {
         match &e.node {
-            ExprNode::Variant(name, fields) => match (name.as_str(), fields.as_slice()) {
-                ("Progress::GoAhead", _) => text("at once"),
-                ("Progress::Deadline", _) => text("at the deadline"),
-                ("Progress::Block", _) => text("never"),
-                ("Progress::Sync", [(_, k)]) => {
+            Node::Construct(progress, fields, _) => match (progress, fields.as_slice()) {
+                (Constructor::GoAhead, _) => text("at once"),
+                (Constructor::Deadline, _) => text("at the deadline"),
+                (Constructor::Block, _) => text("never"),
+                (Constructor::Sync, [(_, k)]) => {
                     cat([text("at the deadline, with "), self.at(k, Level::Sum), text(" processes known to be in this round,")])
                 }
                 _ => self.at(e, Level::Any),
@@ -355,16 +344,16 @@ impl<'a> Notation<'a> {
 }
 
 /// `Some(p)` where only `p` is printed.
-fn stripped(p: &Pat) -> &Pat {
+fn stripped(p: &Pattern) -> &Pattern {
     match p {
-        Pat::Variant(name, fields) if name == "Some" => fields.first().map_or(p, |(_, p)| stripped(p)),
+        Pattern::Construct(Constructor::Some, fields) => fields.first().map_or(p, |(_, p)| stripped(p)),
         _ => p,
     }
 }
 
 /// Drops the cases at the end in which nothing is sent.
 fn without_silence<'n, 'e>(mut cases: Vec<Case<'n, 'e>>) -> Vec<Case<'n, 'e>> {
-    while cases.len() > 1 && cases.last().is_some_and(|(_, _, body)| matches!(&body.node, ExprNode::Call(name, _) if name == "silent")) {
+    while cases.len() > 1 && cases.last().is_some_and(|(_, _, body)| body.call_of(FunctionOp::Silent).is_some()) {
         cases.pop();
     }
     cases
@@ -377,7 +366,7 @@ fn print_cases<'n, 'e>(
     mut cases: Vec<Case<'n, 'e>>,
     print: &dyn Fn(&mut Listing, usize, &mut Notation<'n>, &'e Expr),
 ) {
-    if cases.last().is_some_and(|(c, _, body)| c.is_none() && body.node == ExprNode::Unit) {
+    if cases.last().is_some_and(|(c, _, body)| c.is_none() && body.node == Node::Unit) {
         cases.pop();
     }
     for (k, (condition, mut inner, body)) in cases.into_iter().enumerate() {

@@ -2,7 +2,7 @@
 
 use super::Ty;
 use crate::datum::Sort;
-use crate::ir::{Expr, Lambda};
+use crate::ir::{Expr, Function, Lambda};
 use heardof_builtins::Builtin;
 use std::collections::{BTreeMap, HashMap};
 
@@ -30,6 +30,8 @@ pub struct Resolution<'a> {
     pub(crate) ordered: Vec<Sort>,
     /// The types of the numbers in expressions and patterns.
     pub(crate) literals: Vec<Ty>,
+    /// An additional function that is only printed, and need not be well typed.
+    pub(crate) fragment: Option<&'a Function>,
 }
 
 impl Resolution<'_> {
@@ -43,6 +45,14 @@ impl Resolution<'_> {
         match self.callees.get(&std::ptr::from_ref(e))? {
             Callee::Builtin(op) => Some(*op),
             Callee::Helper(_) => None,
+        }
+    }
+
+    /// The name of the helper that a node of the algorithm calls.
+    pub fn helper(&self, e: &Expr) -> Option<&str> {
+        match self.callees.get(&std::ptr::from_ref(e))? {
+            Callee::Builtin(_) => None,
+            Callee::Helper(name) => Some(name),
         }
     }
 

@@ -108,6 +108,11 @@ impl Ty {
         }
     }
 
+    /// Whether it contains an unknown.
+    pub(crate) fn has_unknowns(&self) -> bool {
+        matches!(self, Ty::Var(_)) || self.children().into_iter().any(Ty::has_unknowns)
+    }
+
     pub(super) fn children(&self) -> Vec<&Ty> {
         match self {
             Ty::Tuple(items) => items.iter().collect(),

@@ -1,115 +1,113 @@
-//! A formula without helpers: each call is replaced by the helper's body, and every parameter of a closure gets a name of its own.
+//! A formula without helpers: each call is replaced by the helper's body, and every parameter of a closure gets a new id.
 //!
 //! Worked example: `s.forall(|i| s[i].decision().is_some())` with `fn decision(&self) -> Option<V> { self.decision }` becomes
-//! `s.forall(|i'1| s[i'1].decision.is_some())`.
+//! `s.forall(|i| s[i].decision.is_some())`.
 
-use crate::ir::{Algorithm, Expr, ExprNode, Function, Lambda, Pat, Pos};
+use crate::typed::{Effects, Expr, Function, Lambda, Node, Pattern, Typed, Variable};
 use std::collections::BTreeMap;
 
-/// How deep helpers may call each other; the text has no recursion, so this only guards against a defect.
-const DEEPEST: usize = 64;
+/// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
+const MAX_NODES: usize = 20_000;
+/// The most levels of a flat formula, over which the other passes recurse.
+const MAX_DEPTH: usize = 400;
 
-/// What the names in scope stand for.
-type Scope = BTreeMap<String, Expr>;
+const DESTRUCTURES: &str = "it destructures a value, which is not analysed";
+const HAS_STATEMENTS: &str = "it has statements, which are not analysed";
+const TOO_LARGE: &str = "it is too large to be analysed";
+
+/// What the variables in scope stand for.
+type Scope = BTreeMap<Variable, Expr>;
 
 /// The flat form of a specification function, or why it has none.
-pub(super) fn flat(algorithm: &Algorithm, function: &Function) -> Result<Expr, String> {
-    Flattener { algorithm, names: 0, depth: 0 }.body(function, Scope::new())
+pub(super) fn flat(typed: &Typed, function: &Function) -> Result<Expr, String> {
+    Flattener { typed, next_id: u32::MAX, nodes: 0 }.body(function, &Scope::new())
 }
 
 struct Flattener<'a> {
-    algorithm: &'a Algorithm,
-    names: usize,
-    depth: usize,
+    typed: &'a Typed,
+    /// Counts down, since the ids of the typed program count up from 0.
+    next_id: u32,
+    nodes: usize,
 }
 
-impl<'a> Flattener<'a> {
-    fn body(&mut self, function: &'a Function, scope: Scope) -> Result<Expr, String> {
+fn depth(e: &Expr) -> usize {
+    1 + e.children().into_iter().map(depth).max().unwrap_or(0)
+}
+
+impl Flattener<'_> {
+    fn body(&mut self, function: &Function, scope: &Scope) -> Result<Expr, String> {
         let body = function.body.as_ref().map_err(|native| format!("`{}` is native: {native}", function.name))?;
-        self.expr(body, &scope)
+        self.expr(body, scope)
     }
 
-    fn helper(&mut self, function: &'a Function, args: Vec<Expr>) -> Result<Expr, String> {
-        if self.depth == DEEPEST || function.params.len() != args.len() {
-            return Err(format!("`{}` cannot be inlined", function.name));
+    fn expr(&mut self, e: &Expr, scope: &Scope) -> Result<Expr, String> {
+        self.nodes += 1;
+        if self.nodes > MAX_NODES {
+            return Err(TOO_LARGE.into());
         }
-        self.depth += 1;
-        let result = self.body(function, function.params.iter().cloned().zip(args).collect());
-        self.depth -= 1;
-        result
+        let node = match &e.node {
+            Node::Var(variable) => {
+                let value = scope.get(variable).unwrap_or(e);
+                value.walk(&mut |_| self.nodes += 1);
+                return if depth(value) > MAX_DEPTH { Err(TOO_LARGE.into()) } else { Ok(value.clone()) };
+            }
+            Node::Call(callee, args) => {
+                let function = self.typed.function(*callee);
+                let arguments = function.params.iter().cloned().zip(self.all(args, scope)?).collect();
+                return self.body(function, &arguments);
+            }
+            Node::Block(items) => return self.block(e, items, scope),
+            Node::Match(..) | Node::LetCond(..) => return Err(DESTRUCTURES.into()),
+            Node::Set(..) | Node::Let(..) => return Err(HAS_STATEMENTS.into()),
+            Node::Builtin(op, _) if op.effects().contains(Effects::ASSIGNS) => return Err(HAS_STATEMENTS.into()),
+            Node::Builtin(op, args) => Node::Builtin(*op, self.all(args, scope)?),
+            Node::Lambda(closure) => Node::Lambda(self.closure(closure, scope)?),
+            Node::Nat(_) | Node::Bool(_) | Node::Unit => e.node.clone(),
+            Node::Field(of, member) => Node::Field(self.boxed(of, scope)?, member.clone()),
+            Node::Index(system, i) => Node::Index(self.boxed(system, scope)?, self.boxed(i, scope)?),
+            Node::Op(op, a, b) => Node::Op(*op, self.boxed(a, scope)?, self.boxed(b, scope)?),
+            Node::Not(inner) => Node::Not(self.boxed(inner, scope)?),
+            Node::Tuple(items) => Node::Tuple(self.all(items, scope)?),
+            Node::If(c, a, b) => Node::If(self.boxed(c, scope)?, self.boxed(a, scope)?, self.boxed(b, scope)?),
+            Node::Construct(constructor, fields, base) => {
+                let fields = fields.iter().map(|(member, value)| Ok((member.clone(), self.expr(value, scope)?)));
+                let fields = fields.collect::<Result<_, String>>()?;
+                Node::Construct(*constructor, fields, base.as_ref().map(|base| self.boxed(base, scope)).transpose()?)
+            }
+        };
+        Ok(Expr::new(node, e.ty.clone(), e.at))
     }
 
-    fn expr(&mut self, e: &'a Expr, scope: &Scope) -> Result<Expr, String> {
-        Ok(Expr::new(match &e.node {
-            ExprNode::Var(name) => {
-                return Ok(scope.get(name).cloned().unwrap_or_else(|| Expr { node: e.node.clone(), at: Pos::default() }));
-            }
-            ExprNode::Call(name, args) => {
-                let args = args.iter().map(|a| self.expr(a, scope)).collect::<Result<Vec<_>, _>>()?;
-                match self.algorithm.function(name) {
-                    Some(function) => return self.helper(function, args),
-                    None => ExprNode::Call(name.clone(), args),
-                }
-            }
-            ExprNode::Method(name, receiver, args) => {
-                let receiver = self.expr(receiver, scope)?;
-                let args = args.iter().map(|a| self.expr(a, scope)).collect::<Result<Vec<_>, _>>()?;
-                match self.algorithm.function(name) {
-                    Some(function) if is_state(&receiver) => {
-                        return self.helper(function, std::iter::once(receiver).chain(args).collect());
-                    }
-                    _ => ExprNode::Method(name.clone(), Box::new(receiver), args),
-                }
-            }
-            ExprNode::Lambda(l) => ExprNode::Lambda(self.lambda(l, scope)?),
-            ExprNode::Block(items) => return self.block(items, scope),
-            ExprNode::Match(..) | ExprNode::LetCond(..) => return Err("it destructures a value, which is not analysed".into()),
-            ExprNode::Set(..) | ExprNode::Let(..) => return Err("it has statements, which are not analysed".into()),
-            _ => {
-                let mut copy = e.clone();
-                for (target, child) in copy.children_mut().into_iter().zip(e.children()) {
-                    *target = self.expr(child, scope)?;
-                }
-                copy.node
-            }
-        }))
+    fn boxed(&mut self, e: &Expr, scope: &Scope) -> Result<Box<Expr>, String> {
+        self.expr(e, scope).map(Box::new)
     }
 
-    fn lambda(&mut self, l: &'a Lambda, scope: &Scope) -> Result<Lambda, String> {
+    fn all(&mut self, es: &[Expr], scope: &Scope) -> Result<Vec<Expr>, String> {
+        es.iter().map(|e| self.expr(e, scope)).collect()
+    }
+
+    /// A helper may be inlined inside its own closure, as an argument, so each copy gets its own variables.
+    fn closure(&mut self, closure: &Lambda, scope: &Scope) -> Result<Lambda, String> {
         let (mut scope, mut params) = (scope.clone(), vec![]);
-        for (pattern, _) in &l.params {
-            let Pat::Bind(name) = pattern else {
-                return Err("it destructures a value, which is not analysed".into());
-            };
-            self.names += 1;
-            // No name of the text has this mark.
-            let fresh = format!("{name}'{}", self.names);
-            scope.insert(name.clone(), Expr::new(ExprNode::Var(fresh.clone())));
-            params.push((Pat::Bind(fresh), None));
+        for (pattern, ty) in &closure.params {
+            let Pattern::Bind(variable) = pattern else { return Err(DESTRUCTURES.into()) };
+            let fresh = Variable { id: self.next_id, name: variable.name.clone() };
+            self.next_id -= 1;
+            scope.insert(variable.clone(), Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at));
+            params.push((Pattern::Bind(fresh), ty.clone()));
         }
-        Ok(Lambda { params, body: Box::new(self.expr(&l.body, &scope)?), sorts: vec![] })
+        Ok(Lambda { params, body: self.boxed(&closure.body, &scope)? })
     }
 
-    /// `let` by putting the value in place of the name.
-    fn block(&mut self, items: &'a [Expr], scope: &Scope) -> Result<Expr, String> {
-        let Some((last, before)) = items.split_last() else { return Ok(Expr::new(ExprNode::Unit)) };
+    /// Replaces each variable of a `let` by its value.
+    fn block(&mut self, block: &Expr, items: &[Expr], scope: &Scope) -> Result<Expr, String> {
+        let Some((last, before)) = items.split_last() else { return Ok(Expr::new(Node::Unit, block.ty.clone(), block.at)) };
         let mut scope = scope.clone();
         for item in before {
-            let ExprNode::Let(Pat::Bind(name), value) = &item.node else {
-                return Err("it has statements, which are not analysed".into());
-            };
+            let Node::Let(Pattern::Bind(variable), value) = &item.node else { return Err(HAS_STATEMENTS.into()) };
             let value = self.expr(value, &scope)?;
-            scope.insert(name.clone(), value);
+            scope.insert(variable.clone(), value);
         }
         self.expr(last, &scope)
-    }
-}
-
-/// `s[i]` or `s.initially(i)`: what helpers are methods of.
-fn is_state(e: &Expr) -> bool {
-    match &e.node {
-        ExprNode::Index(..) => true,
-        ExprNode::Method(name, ..) => name == "initially",
-        _ => false,
     }
 }

@@ -8,35 +8,35 @@
 //! false of a process that is sent the ticket of another. `s.forall(|i| s[i].ticket.is_none_or(|t| t > 0))` is true of both, because it
 //! refers to the output and not to its owner.
 
-use super::{Claim, Look, flat};
-use crate::ir::{Algorithm, Boundary, Expr, ExprNode, Lambda, Op, Pat, Sort, Speaks, SpecKind, SpecText};
-use std::collections::{BTreeMap, BTreeSet};
+use super::{Look, Read, Reading, applied, flat};
+use crate::ir::{Boundary, Op, Sort, Speaks, SpecKind};
+use crate::typed::{Builtin, Expr, FunctionOp, Node, OptionOp, SetOp, Spec, SystemOp, Typed, Variable};
+use std::collections::BTreeSet;
 
 /// The outputs that are handed on although no claim of the text says that they are the same for all.
-pub(super) fn unequal(a: &Algorithm) -> BTreeSet<&'static str> {
-    let sorts = if let Sort::Struct(_, fields) = &a.state { fields.as_slice() } else { &[] };
-    let is_option = |name: &str| sorts.iter().any(|(field, sort)| *field == name && matches!(sort, Sort::Option(_)));
-    let outputs: BTreeSet<&'static str> = a.fields.iter().filter(|f| f.output).map(|f| f.name).collect();
+pub(super) fn unequal(typed: &Typed) -> BTreeSet<&'static str> {
+    let outputs = || typed.source.fields.iter().filter(|f| f.output);
     // Nothing is handed on before every output is there.
-    if !a.transferable || !outputs.iter().all(|name| is_option(name)) {
+    if !typed.source.transferable || !outputs().all(|f| matches!(f.sort, Sort::Option(_))) {
         return BTreeSet::new();
     }
-    let always = |s: &&SpecText| s.speaks == Speaks::State && matches!(s.kind, SpecKind::Property | SpecKind::Invariant(Boundary::Always));
-    let bodies: Vec<Expr> = a.specs.iter().filter(always).filter_map(|s| flat::flat(a, &s.function).ok()).collect();
+    let outputs: BTreeSet<&'static str> = outputs().map(|f| f.name).collect();
+    let always = |s: &&Spec| s.speaks == Speaks::State && matches!(s.kind, SpecKind::Property | SpecKind::Invariant(Boundary::Always));
+    let bodies: Vec<Expr> = typed.specs.iter().filter(always).filter_map(|s| flat::flat(typed, &s.function).ok()).collect();
     outputs.iter().filter(|output| !bodies.iter().any(|body| equal(body, output, &outputs))).copied().collect()
 }
 
 /// Those of them that a claim relies on: it may be false once processes are told the outputs of others.
-pub(super) fn relied_on<'e>(claim: &Claim<'_>, spec: &SpecText, body: &'e Expr) -> BTreeSet<&'e str> {
+pub(super) fn relied_on<'e>(reading: &Reading<'_>, spec: &Spec, body: &'e Expr) -> BTreeSet<&'e str> {
     let mut read = BTreeSet::new();
-    claim.looks(body, &mut |look| match look {
-        Look::Field(_, field) if claim.reading.unequal.contains(field) => drop(read.insert(field)),
+    reading.looks(body, &mut |look| match look {
+        Look::Field(Read { field, .. }) | Look::Constant(Read { field, .. }) if reading.unequal.contains(field) => drop(read.insert(field)),
         _ => {}
     });
     // One output is there or is not; of several some may have been there before all were told.
-    let changes_at_once = spec.speaks == Speaks::State || claim.reading.algorithm.fields.iter().filter(|f| f.output).count() == 1;
-    if (spec.kind == SpecKind::Termination && only_whether_set(claim, body))
-        || (changes_at_once && claim.is_local(body) && of_outputs_alone(claim, body))
+    let changes_at_once = spec.speaks == Speaks::State || reading.typed.source.fields.iter().filter(|f| f.output).count() == 1;
+    if (spec.kind == SpecKind::Termination && only_whether_set(reading, body))
+        || (changes_at_once && reading.is_local(body) && of_outputs_alone(reading, body))
     {
         read.clear();
     }
@@ -44,128 +44,105 @@ pub(super) fn relied_on<'e>(claim: &Claim<'_>, spec: &SpecText, body: &'e Expr) 
 }
 
 /// Whether a formula reads nothing of a present state but its outputs.
-pub(super) fn reads_only_outputs(claim: &Claim<'_>, e: &Expr) -> bool {
-    claim.field(e).is_none_or(|(_, field)| is_output(claim, field))
-        && e.children().into_iter().all(|child| reads_only_outputs(claim, child))
+pub(super) fn reads_only_outputs(reading: &Reading<'_>, e: &Expr) -> bool {
+    !e.any(&|e| Read::of(e).is_some_and(|read| !is_output(reading, read.field)))
 }
 
-fn is_output(claim: &Claim<'_>, name: &str) -> bool {
-    claim.reading.algorithm.fields.iter().any(|f| f.output && f.name == name)
+fn is_output(reading: &Reading<'_>, name: &str) -> bool {
+    reading.typed.source.fields.iter().any(|f| f.output && f.name == name)
 }
 
 /// Whether a formula asks of outputs nothing but whether they are there.
-fn only_whether_set(claim: &Claim<'_>, e: &Expr) -> bool {
-    match &e.node {
-        ExprNode::Method(name, receiver, _) if name == "is_some" && claim.field(receiver).is_some() => true,
-        _ => {
-            claim.field(e).is_none_or(|(_, field)| !is_output(claim, field))
-                && e.children().into_iter().all(|child| only_whether_set(claim, child))
-        }
+fn only_whether_set(reading: &Reading<'_>, e: &Expr) -> bool {
+    if let Some(read) = e.call_of(OptionOp::IsSome).and_then(|args| Read::of(&args[0])) {
+        return only_whether_set(reading, read.process);
     }
+    Read::of(e).is_none_or(|read| !is_output(reading, read.field)) && e.children().into_iter().all(|child| only_whether_set(reading, child))
 }
 
 /// Whether a claim about each process by itself looks at nothing of the process but its outputs: then it does not matter whose they are.
-fn of_outputs_alone(claim: &Claim<'_>, e: &Expr) -> bool {
+fn of_outputs_alone(reading: &Reading<'_>, e: &Expr) -> bool {
     match &e.node {
-        ExprNode::Op(Op::And, a, b) => of_outputs_alone(claim, a) && of_outputs_alone(claim, b),
-        ExprNode::Method(_, s, args) if claim.is_system(s) => match args.as_slice() {
-            [Expr { node: ExprNode::Lambda(Lambda { params, body, .. }), .. }] => {
-                params.iter().all(|(pattern, _)| matches!(pattern, Pat::Bind(i) if is_asked_for_outputs(claim, body, i)))
-            }
-            _ => false,
-        },
-        _ => false,
+        Node::Op(Op::And, a, b) => of_outputs_alone(reading, a) && of_outputs_alone(reading, b),
+        _ => applied(e, SystemOp::Forall).is_some_and(|(_, [i], body)| is_asked_for_outputs(reading, body, i)),
     }
 }
 
-/// Whether process `i` occurs only where one of its outputs is read.
-fn is_asked_for_outputs(claim: &Claim<'_>, e: &Expr, i: &String) -> bool {
-    match claim.field(e) {
-        Some((process, field)) if process.node == ExprNode::Var(i.clone()) => is_output(claim, field),
-        _ => e.node != ExprNode::Var(i.clone()) && e.children().into_iter().all(|child| is_asked_for_outputs(claim, child, i)),
+/// Whether process `i` occurs only where one of its outputs is read, and no other process's outputs are read.
+fn is_asked_for_outputs(reading: &Reading<'_>, e: &Expr, i: &Variable) -> bool {
+    match Read::of(e) {
+        Some(read) if is_output(reading, read.field) => read.process.variable() == Some(i),
+        _ => e.variable() != Some(i) && e.children().into_iter().all(|child| is_asked_for_outputs(reading, child, i)),
     }
 }
 
 /// Whether a formula over one system says that no two processes have different values of `output`.
-fn equal(body: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
-    match &body.node {
-        ExprNode::Op(Op::And, a, b) => equal(a, output, outputs) || equal(b, output, outputs),
-        // At most one value is there.
-        ExprNode::Op(Op::Le, count, most) if most.node == ExprNode::Nat(1) => {
-            let ExprNode::Method(len, image, _) = &count.node else { return false };
-            let ExprNode::Method(name, _, args) = &image.node else { return false };
-            let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return false };
-            len == "len" && name == "image" && read(&l.body).is_some_and(|(_, field)| field == output)
-        }
-        ExprNode::Method(name, _, args) if name == "forall_pairs" => match args.as_slice() {
-            [Expr { node: ExprNode::Lambda(l), .. }] => equal_of_two(&l.body, output, outputs),
-            _ => false,
-        },
-        _ => false,
-    }
-}
-
-/// The same of what is said of two processes: `s[i].f == s[j].f`, unless an output is not there yet.
-fn equal_of_two(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
-    if let ExprNode::Op(Op::And, a, b) = &e.node {
-        return equal_of_two(a, output, outputs) || equal_of_two(b, output, outputs);
-    }
-    let mut values: BTreeMap<&String, &Expr> = BTreeMap::new();
-    e.walk(&mut |e| {
-        if let Some((option, value, _)) = is_none_or(e) {
-            values.insert(value, option);
-        }
-    });
-    let is_output = |e| read_as(e, &values).is_some_and(|(_, field)| outputs.contains(field));
-    let mut found = false;
-    let only = alternatives(e, true).into_iter().all(|(e, holds)| match &e.node {
-        ExprNode::Method(name, option, _) => name == if holds { "is_none" } else { "is_some" } && is_output(option),
-        ExprNode::Op(op, a, b) if *op == if holds { Op::Eq } else { Op::Ne } => match (read_as(a, &values), read_as(b, &values)) {
-            (Some((i, f)), Some((j, g))) => {
-                let equal = i != j && f == output && g == output;
-                found |= equal;
-                equal
-            }
-            // That a process is the other one.
-            (None, None) => matches!((&a.node, &b.node), (ExprNode::Var(_), ExprNode::Var(_))),
-            _ => false,
-        },
-        // The option of `is_none_or`.
-        _ => holds && is_output(e),
-    });
-    only && found
-}
-
-/// The same where names stand for the values of options.
-fn read_as<'e>(e: &'e Expr, values: &BTreeMap<&String, &'e Expr>) -> Option<(&'e Expr, &'e str)> {
-    read(if let ExprNode::Var(name) = &e.node { values.get(name).copied().unwrap_or(e) } else { e })
-}
-
-/// The option of `option.is_none_or(|value| body)`, the name of its value, and the body.
-fn is_none_or(e: &Expr) -> Option<(&Expr, &String, &Expr)> {
-    let ExprNode::Method(name, option, args) = &e.node else { return None };
-    let [Expr { node: ExprNode::Lambda(l), .. }] = args.as_slice() else { return None };
-    let [(Pat::Bind(value), _)] = l.params.as_slice() else { return None };
-    (name == "is_none_or").then_some((option, value, &l.body))
-}
-
-/// The process and the field of `s[i].f`.
-fn read(e: &Expr) -> Option<(&Expr, &str)> {
-    let ExprNode::Field(state, field) = &e.node else { return None };
-    if let ExprNode::Index(_, process) = &state.node { Some((process, field)) } else { None }
-}
-
-/// The formulas of which one has to be true, or false, if `e` is to be `holds`; an option by itself stands for one that has to be none.
-pub(super) fn alternatives(e: &Expr, holds: bool) -> Vec<(&Expr, bool)> {
-    let either = |a, of_a, b| [alternatives(a, of_a), alternatives(b, holds)].concat();
+fn equal(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
     match &e.node {
-        ExprNode::Op(Op::Or, a, b) if holds => either(a, true, b),
-        ExprNode::Op(Op::And, a, b) if !holds => either(a, false, b),
-        ExprNode::Call(name, args) if name == "implies" && holds && args.len() == 2 => either(&args[0], false, &args[1]),
-        ExprNode::Not(a) => alternatives(a, !holds),
-        _ => match is_none_or(e) {
-            Some((option, _, body)) if holds => [vec![(option, true)], alternatives(body, true)].concat(),
-            _ => vec![(e, holds)],
+        Node::Op(Op::And, a, b) => equal(a, output, outputs) || equal(b, output, outputs),
+        // At most one value is there.
+        Node::Op(Op::Le, count, most) if most.node == Node::Nat(1) => {
+            let Some((_, [i], value)) = count.call_of(SetOp::Len).and_then(|args| applied(&args[0], SystemOp::Image)) else { return false };
+            Read::of(value).is_some_and(|read| read.field == output && read.process.variable() == Some(i))
+        }
+        _ => applied(e, SystemOp::ForallPairs).is_some_and(|(_, pair, body)| equal_of_two(body, pair, output, outputs)),
+    }
+}
+
+/// The same of what is said of the processes `i` and `j`: `s[i].f == s[j].f`, unless they are the same or an output of theirs is not set.
+fn equal_of_two(e: &Expr, [i, j]: [&Variable; 2], output: &str, outputs: &BTreeSet<&'static str>) -> bool {
+    if let Node::Op(Op::And, a, b) = &e.node {
+        return equal_of_two(a, [i, j], output, outputs) || equal_of_two(b, [i, j], output, outputs);
+    }
+    let alternatives = alternatives(e, true);
+    let is_pair = |a: &Expr, b: &Expr| [[Some(i), Some(j)], [Some(j), Some(i)]].contains(&[a.variable(), b.variable()]);
+    // The process whose `output` is `e`, as an option or as the parameter of `is_none_or`.
+    let owner = |e| {
+        let option = alternatives.iter().find_map(|alternative| match alternative {
+            Alternative::Unset(option, Some(value)) if Expr::variable(e) == Some(value) => Some(*option),
+            _ => None,
+        });
+        Read::of(option.unwrap_or(e)).filter(|read| read.field == output).map(|read| read.process)
+    };
+    let mut found = false;
+    for alternative in &alternatives {
+        match *alternative {
+            Alternative::Equal(a, b) if owner(a).zip(owner(b)).is_some_and(|(p, q)| is_pair(p, q)) => found = true,
+            Alternative::Equal(a, b) if is_pair(a, b) => {}
+            Alternative::Unset(option, _)
+                if Read::of(option)
+                    .is_some_and(|read| outputs.contains(read.field) && [Some(i), Some(j)].contains(&read.process.variable())) => {}
+            _ => return false,
+        }
+    }
+    found
+}
+
+/// One way for a formula to be true.
+#[derive(Clone, Copy)]
+pub(super) enum Alternative<'e> {
+    /// The option is `None`. The later alternatives may refer to its value by the variable.
+    Unset(&'e Expr, Option<&'e Variable>),
+    /// The two are equal.
+    Equal(&'e Expr, &'e Expr),
+    Other,
+}
+
+/// `e` has the value `holds` exactly if one of these is true.
+pub(super) fn alternatives(e: &Expr, holds: bool) -> Vec<Alternative<'_>> {
+    let either = |a, of_a, b| [alternatives(a, of_a), alternatives(b, holds)].concat();
+    match (&e.node, holds) {
+        (Node::Op(Op::Or, a, b), true) | (Node::Op(Op::And, a, b), false) => either(a, holds, b),
+        (Node::Builtin(Builtin::Function(FunctionOp::Implies), args), true) => either(&args[0], false, &args[1]),
+        (Node::Not(a), _) => alternatives(a, !holds),
+        (Node::Op(Op::Eq, a, b), true) | (Node::Op(Op::Ne, a, b), false) => vec![Alternative::Equal(a, b)],
+        (Node::Builtin(Builtin::Option(OptionOp::IsNone), args), true)
+        | (Node::Builtin(Builtin::Option(OptionOp::IsSome), args), false) => {
+            vec![Alternative::Unset(&args[0], None)]
+        }
+        _ => match applied(e, OptionOp::IsNoneOr) {
+            Some((option, [value], body)) if holds => [vec![Alternative::Unset(option, Some(value))], alternatives(body, true)].concat(),
+            _ => vec![Alternative::Other],
         },
     }
 }

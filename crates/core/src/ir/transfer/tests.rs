@@ -18,9 +18,10 @@ const STAYS: &str = "(method forall new (lam (i) (call implies (method is_some (
 
 fn algorithm() -> Algorithm {
     let mut a = sample::algorithm();
-    let option = Sort::Option(Box::new(Sort::Word("u64")));
-    let fields = [("x", Sort::Word("u64")), ("vote", Sort::Word("u64")), ("decision", option.clone()), ("other", option)];
+    let option = Sort::Option(Box::new(Sort::Nat));
+    let fields = [("x", Sort::Nat), ("vote", Sort::Nat), ("decision", option.clone()), ("other", option)];
     a.fields = fields.into_iter().map(|(name, sort)| Field { name, sort, output: false, ghost: false }).collect();
+    a.state = Sort::Struct("P", a.fields.iter().map(|f| (f.name, f.sort.clone())).collect());
     let text = "(fn update (p mailbox ctx) (block (set (field p x) 1) (set (field p decision) (variant Some ((0 1)))) (set (field p other) (variant None ()))))";
     a.rounds[0].update = parse_functions(text).expect("a function").remove(0);
     a.functions = parse_functions("(fn decided (self) (block (let d (field self decision)) d))").expect("functions");
@@ -118,7 +119,6 @@ fn what_holds_before_one_round_only() {
 /// The same with a decision that is an output, and the specification functions of `says`.
 fn handing_on(says: &[&str]) -> Algorithm {
     let mut a = algorithm();
-    a.state = Sort::Struct("P", a.fields.iter().map(|f| (f.name, f.sort.clone())).collect());
     a.fields.iter_mut().for_each(|f| f.output = f.name == "decision");
     a.specs.extend(says.iter().map(|text| spec(SpecKind::Property, Speaks::State, text)));
     a
@@ -133,7 +133,7 @@ fn what_relies_on_outputs_that_are_handed_on() {
     let table = format!(
         "
         {UNIQUE} ⟼ LATE
-        (method forall s (lam (i) (op || (method is_none (field (index s i) decision)) (op == (field (index s i) decision) (variant Some ((0 i))))))) ⟼ LATE
+        (method forall s (lam (i) (op || (method is_none (field (index s i) decision)) (op == (field (index s i) decision) (variant Some ((0 (method index i)))))))) ⟼ LATE
         (method forall s (lam (i) (method is_none_or (field (index s i) decision) (lam (v) (op >= v (field (index s i) x)))))) ⟼ LATE
         (method forall s (lam (i) (method is_none_or (field (index s i) decision) (lam (v) (op >= v (field (method initially s i) x)))))) ⟼ LATE
         (op <= (method count s (lam (i) (method is_some (field (index s i) decision)))) 1) ⟼ LATE
@@ -150,7 +150,7 @@ fn what_relies_on_outputs_that_are_handed_on() {
     let table = "
         (method forall s (lam (i) (method is_some (field (index s i) decision)))) ⟼ outputs decision
         (method forall s (lam (i) (method is (field (index s i) decision) 1))) ⟼ outputs decision
-        (method forall s (lam (i) (method is (field (index s i) decision) i))) ⟼ LATE
+        (method forall s (lam (i) (method is (field (index s i) decision) (method index i)))) ⟼ LATE
     ";
     check(&handing_on(&[]), &SpecKind::Termination, speaks, &table.replace("LATE", late));
     check(&handing_on(&[]), &kind, Speaks::Step, &format!("{STAYS} ⟼ local"));
@@ -160,6 +160,7 @@ fn what_relies_on_outputs_that_are_handed_on() {
 #[test]
 fn equal_outputs_may_be_handed_on() {
     let (d_i, d_j) = ("(field (index s i) decision)", "(field (index s j) decision)");
+    let d_first = "(field (index s (field (method parameters s) first)) decision)";
     let pairs = |body: &str| format!("(method forall_pairs s (lam (i j) {body}))");
     let relies = "(op <= (method count s (lam (i) (method is_some (field (index s i) decision)))) 1)";
     for (says, equal) in [
@@ -174,6 +175,11 @@ fn equal_outputs_may_be_handed_on() {
         (pairs(&format!("(op || (method is_some {d_i}) (op == {d_i} {d_j}))")), false),
         (pairs(&format!("(method is_none_or {d_i} (lam (v) (method is_none_or {d_j} (lam (w) (op <= v w)))))")), false),
         (UNIQUE.to_string(), false),
+        // Each of these is true of processes with different decisions.
+        (pairs(&format!("(op || (op == i i) (op == {d_i} {d_j}))")), false),
+        (pairs(&format!("(op || (method is_none {d_first}) (op == {d_i} {d_j}))")), false),
+        (pairs(&format!("(op || (method is_none {d_first}) (op == {d_i} {d_first}))")), false),
+        (format!("(op <= (method len (method image s (lam (i) {d_first}))) 1)"), false),
     ] {
         let mut a = handing_on(&[&says]);
         a.specs.push(spec(SpecKind::Property, Speaks::State, relies));
@@ -189,4 +195,56 @@ fn that_an_output_stays_may_be_written_in_two_ways() {
     let stays = format!("(method forall new (lam (i) (op || (method is_none {old}) (op == {new} {old}))))");
     a.specs = vec![spec(SpecKind::Property, Speaks::Step, &stays)];
     check(&a, &SpecKind::Property, Speaks::State, &format!("{UNIQUE} ⟼ outputs decision"));
+}
+
+#[test]
+fn growing_sets_and_differences_are_not_fixed() {
+    let decided = "(lam (j) (method is_some (field (index s j) decision)))";
+    let missing = format!("(op - (method count s {decided}) 2)");
+    let table = format!(
+        "
+        (not (method is (method join s (lam (i) (method set s {decided}))) (call Set::new))) ⟼ an output that is not set yet may make it false
+        (op <= (op * {missing} {missing}) 1) ⟼ an output that is not set yet may make it false
+        (op <= (op * 2 (method count s {decided})) (op - (method n s) 1)) ⟼ outputs decision
+        "
+    );
+    check(&algorithm(), &SpecKind::Property, Speaks::State, &table);
+}
+
+#[test]
+fn helpers_aliases_and_written_types_do_not_change_the_result() {
+    let mut a = algorithm();
+    let helpers = "(fn at_start (t) (op == (method round (ascribe \"System\" t)) 0)) (fn all_positive (t also) (method forall t (lam (i) (op && also (op > (field (index t i) x) 0)))))";
+    let helper = |function: Function| SpecText { name: function.name.clone(), function, ..spec(SpecKind::Helper, Speaks::State, "true") };
+    a.specs.extend(parse_functions(helpers).expect("functions").into_iter().map(helper));
+    let table = r#"
+        (call at_start s) ⟼ it refers to one moment for all processes: `round`
+        (block (let t s) (op == (method round t) 0)) ⟼ it refers to one moment for all processes: `round`
+        (call all_positive s true) ⟼ local
+        (call all_positive s (call all_positive s true)) ⟼ it compares `x` of processes that may be in different rounds
+        (op <= (ascribe "usize" (method len (method image s (lam (i) (field (index s i) decision))))) 1) ⟼ outputs decision
+    "#;
+    check(&a, &SpecKind::Property, Speaks::State, table);
+}
+
+#[test]
+fn what_cannot_be_analysed_does_not_transfer() {
+    let doubled = "(let a (op && a a)) ".repeat(40);
+    let table = format!(
+        "
+        (block (let a (call Set::new)) (let u (method insert a (method round s))) (method is_empty a)) ⟼ it has statements, which are not analysed
+        (block (let a true) {doubled} a) ⟼ it is too large to be analysed
+        "
+    );
+    check(&algorithm(), &SpecKind::Property, Speaks::State, &table);
+    let mut a = algorithm();
+    a.specs.push(spec(SpecKind::Property, Speaks::State, "(method unknown s)"));
+    assert!(transfers(&a).iter().all(|(_, transfer)| !transfer.holds()) && !passes_on(&a));
+}
+
+#[test]
+fn a_long_conjunction_is_analysed() {
+    let unset = "(method is_none (field (index s (field (method parameters s) first)) decision))";
+    let long = (0..60).fold(unset.to_string(), |rest, _| format!("(op && {rest} {unset})"));
+    check(&algorithm(), &SpecKind::Property, Speaks::State, &format!("{long} ⟼ outputs decision"));
 }

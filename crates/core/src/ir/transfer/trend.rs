@@ -6,8 +6,9 @@
 //! Worked example: `s[i].decision.is_some()` grows; `s[i].decision == s[j].decision` does neither, for it is true of two that are not
 //! set; but where both are known to be set in the cut, both are fixed, and so is what is said of them.
 
-use super::{Claim, OVER_PROCESSES};
-use crate::ir::{Expr, ExprNode, Op};
+use super::{Read, Reading, is_timeless, value_arguments};
+use crate::ir::Op;
+use crate::typed::{Builtin, Constructor, Expr, FunctionOp, Node, OptionOp, SetOp, SystemOp, Ty};
 
 /// What is known of an expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,47 +36,31 @@ impl Trend {
 }
 
 /// The trend of an expression, where `set` are outputs known to be set in the cut.
-pub(super) fn trend(claim: &Claim<'_>, e: &Expr, set: &[&Expr]) -> Trend {
-    if let Some((process, field)) = claim.field(e) {
-        let which = trend(claim, process, set);
+pub(super) fn trend(reading: &Reading<'_>, e: &Expr, set: &[&Expr]) -> Trend {
+    let of = |e: &Expr| trend(reading, e, set);
+    if let Some(Read { process, field, .. }) = Read::of(e) {
         return match () {
-            () if !which.is_fixed() => UNKNOWN,
-            () if claim.reading.constant.contains(field) => FIXED,
-            () if !claim.reading.once.contains_key(field) => UNKNOWN,
+            () if !of(process).is_fixed() => UNKNOWN,
+            () if reading.constant.contains(field) => FIXED,
+            () if !reading.once.contains_key(field) => UNKNOWN,
             () if set.contains(&e) => FIXED,
             () => GROWS,
         };
     }
-    let of = |e: &Expr| trend(claim, e, set);
     match &e.node {
-        ExprNode::Method(name, s, args) if claim.is_system(s) => of_system(claim, name, args, set),
-        ExprNode::Method(name, receiver, args) => of_method(claim, name, receiver, args, set),
-        ExprNode::Call(name, args) if name == "implies" && args.len() == 2 => {
-            let (left, right) = (of(&args[0]), of(&args[1]));
-            let mut known = set.to_vec();
-            facts(&args[0], &mut known);
-            let guarded = trend(claim, &args[1], &known);
-            Trend { grows: left.shrinks && right.grows, shrinks: left.grows && guarded.shrinks }
+        Node::Builtin(Builtin::Function(FunctionOp::Implies), _) | Node::Op(Op::And | Op::Or, ..) => of_connective(reading, e, set),
+        Node::Builtin(op, args) => of_builtin(reading, *op, value_arguments(*op, args), set),
+        Node::Op(op, a, b) => of_operator(*op, (a, of(a)), (b, of(b)), set),
+        Node::Not(a) => of(a).flipped(),
+        Node::Lambda(closure) => of(&closure.body),
+        Node::If(c, a, b) if of(c).is_fixed() => of(a).and(of(b)),
+        Node::Var(_) if e.ty == Ty::System => UNKNOWN,
+        Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) | Node::Field(..) | Node::Construct(..) | Node::Tuple(_) => {
+            only_if_fixed(e.children().into_iter().map(of))
         }
-        ExprNode::Op(Op::And, a, b) => {
-            let (mut of_a, mut of_b) = (set.to_vec(), set.to_vec());
-            facts(a, &mut of_a);
-            facts(b, &mut of_b);
-            let grows = trend(claim, a, &of_b).grows && trend(claim, b, &of_a).grows;
-            Trend { grows, shrinks: of(a).shrinks && of(b).shrinks }
-        }
-        ExprNode::Op(Op::Or, a, b) => {
-            let mut known = set.to_vec();
-            facts_otherwise(a, &mut known);
-            Trend { grows: of(a).grows && of(b).grows, shrinks: of(a).shrinks && trend(claim, b, &known).shrinks }
-        }
-        ExprNode::Op(op, a, b) => of_operation(*op, (a, of(a)), (b, of(b)), set),
-        ExprNode::Not(a) => of(a).flipped(),
-        ExprNode::Lambda(l) => of(&l.body),
-        ExprNode::If(c, a, b) if of(c).is_fixed() => of(a).and(of(b)),
-        ExprNode::Index(..) => UNKNOWN,
-        ExprNode::Var(_) if claim.is_system(e) => UNKNOWN,
-        _ => only_if_fixed(e.children().into_iter().map(of)),
+        Node::If(..) | Node::Index(..) => UNKNOWN,
+        // A flat formula has none of these.
+        Node::Call(..) | Node::LetCond(..) | Node::Match(..) | Node::Block(_) | Node::Let(..) | Node::Set(..) => UNKNOWN,
     }
 }
 
@@ -83,93 +68,109 @@ fn only_if_fixed(mut parts: impl Iterator<Item = Trend>) -> Trend {
     if parts.all(Trend::is_fixed) { FIXED } else { UNKNOWN }
 }
 
-fn of_system(claim: &Claim<'_>, name: &str, args: &[Expr], set: &[&Expr]) -> Trend {
-    match name {
-        "n" | "parameters" => FIXED,
-        "initially" => only_if_fixed(args.iter().map(|arg| trend(claim, arg, set))),
-        // All of them are monotone in what their closure gives: an image leaves out what is none.
-        _ if OVER_PROCESSES.contains(&name) => args.iter().map(|arg| trend(claim, arg, set)).fold(FIXED, Trend::and),
-        _ => UNKNOWN,
+/// A conjunction grows if it stays true, so what its truth implies may be assumed for that direction. Dually, a disjunction or an
+/// implication shrinks if it stays false.
+fn of_connective(reading: &Reading<'_>, e: &Expr, set: &[&Expr]) -> Trend {
+    let is_conjunction = matches!(e.node, Node::Op(Op::And, ..));
+    let (mut known, mut parts) = (set.to_vec(), vec![]);
+    operands(e, is_conjunction, &mut parts);
+    parts.iter().for_each(|(part, value)| facts(part, *value, &mut known));
+    let of = |set: &[&Expr]| {
+        let signed = |(part, value): &(&Expr, bool)| {
+            let trend = trend(reading, part, set);
+            if *value == is_conjunction { trend } else { trend.flipped() }
+        };
+        parts.iter().map(signed).fold(FIXED, Trend::and)
+    };
+    let plain = of(set);
+    match is_conjunction {
+        _ if known.len() == set.len() => plain,
+        true => Trend { grows: plain.grows || of(&known).grows, ..plain },
+        false => Trend { shrinks: plain.shrinks || of(&known).shrinks, ..plain },
     }
 }
 
-fn of_method(claim: &Claim<'_>, name: &str, receiver: &Expr, args: &[Expr], set: &[&Expr]) -> Trend {
-    let receives = trend(claim, receiver, set);
+/// The parts of `e`, with the values that they have exactly if `e` has `value`.
+fn operands<'e>(e: &'e Expr, value: bool, out: &mut Vec<(&'e Expr, bool)>) {
+    match (&e.node, value) {
+        (Node::Op(Op::And, a, b), true) | (Node::Op(Op::Or, a, b), false) => {
+            operands(a, value, out);
+            operands(b, value, out);
+        }
+        (Node::Builtin(Builtin::Function(FunctionOp::Implies), args), false) => {
+            operands(&args[0], true, out);
+            operands(&args[1], false, out);
+        }
+        (Node::Not(inner), _) => operands(inner, !value, out),
+        _ => out.push((e, value)),
+    }
+}
+
+/// Adds the option that is set where `e` has `value`, if any.
+fn facts<'e>(e: &'e Expr, value: bool, known: &mut Vec<&'e Expr>) {
+    let is_some = |e: &Expr| matches!(e.node, Node::Construct(Constructor::Some, ..));
+    let option = match (&e.node, value) {
+        (Node::Builtin(Builtin::Option(OptionOp::IsSome | OptionOp::Is | OptionOp::IsSomeAnd), args), true)
+        | (Node::Builtin(Builtin::Option(OptionOp::IsNone | OptionOp::IsNoneOr), args), false) => &args[0],
+        (Node::Op(Op::Eq, a, b), true) if is_some(b) => a,
+        (Node::Op(Op::Eq, a, b), true) if is_some(a) => b,
+        _ => return,
+    };
+    if !known.contains(&option) {
+        known.push(option);
+    }
+}
+
+fn of_builtin(reading: &Reading<'_>, op: Builtin, args: &[Expr], set: &[&Expr]) -> Trend {
+    use Builtin::{Option, Set, System};
+    if !is_timeless(op) {
+        return UNKNOWN;
+    }
     let mut known = set.to_vec();
-    // Inside these closures the receiver is set, and the parameter is its value, which is fixed.
-    if matches!(name, "is_some_and" | "is_none_or" | "map") {
-        known.push(receiver);
+    let mut trends = vec![];
+    for arg in args {
+        trends.push(trend(reading, arg, &known));
+        // Inside these closures the receiver is set, and the parameter is its value, which is fixed.
+        if matches!(op, Option(OptionOp::IsSomeAnd | OptionOp::IsNoneOr | OptionOp::Map)) {
+            known.push(arg);
+        }
     }
-    let args: Vec<Trend> = args.iter().map(|arg| trend(claim, arg, &known)).collect();
-    match (name, args.as_slice()) {
-        ("is_some" | "len", []) => receives,
-        ("is_none" | "is_empty", []) => receives.flipped(),
-        ("is" | "contains", [value]) | ("map", [value]) if value.is_fixed() => receives,
-        ("is_some_and", [test]) => Trend { grows: receives.grows && test.grows, shrinks: receives.shrinks && test.shrinks },
-        ("is_none_or", [test]) => Trend { grows: receives.shrinks && test.grows, shrinks: receives.grows && test.shrinks },
-        _ => only_if_fixed(std::iter::once(receives).chain(args)),
+    match (op, trends.as_slice()) {
+        // These are monotone in the result of the closure. `join` is not: a larger set inside `Some` is a different value.
+        (
+            System(SystemOp::Forall | SystemOp::Exists | SystemOp::ForallPairs | SystemOp::Count | SystemOp::Set | SystemOp::Image),
+            [body],
+        ) => *body,
+        (Option(OptionOp::IsSome) | Set(SetOp::Len), [receiver]) => *receiver,
+        (Option(OptionOp::IsNone) | Set(SetOp::IsEmpty), [receiver]) => receiver.flipped(),
+        (Option(OptionOp::Is | OptionOp::Map) | Set(SetOp::Contains | SetOp::Map), [receiver, value]) if value.is_fixed() => *receiver,
+        (Option(OptionOp::IsSomeAnd), [option, test]) => option.and(*test),
+        (Option(OptionOp::IsNoneOr), [option, test]) => option.flipped().and(*test),
+        _ => only_if_fixed(trends.into_iter()),
     }
 }
 
-fn of_operation(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), set: &[&Expr]) -> Trend {
+fn of_operator(op: Op, (a, left): (&Expr, Trend), (b, right): (&Expr, Trend), set: &[&Expr]) -> Trend {
+    // A difference that is defined in lock-step may be negative in the cut.
+    let may_be_negative = |e: &Expr, trend: Trend| !trend.is_fixed() && e.any(&|e| matches!(e.node, Node::Op(Op::Sub, ..)));
     match op {
-        Op::Add | Op::Mul => left.and(right),
-        Op::Sub => left.and(right.flipped()),
         _ if left.is_fixed() && right.is_fixed() => FIXED,
-        // Sets are ordered in another way than by inclusion.
-        Op::Le | Op::Lt | Op::Ge | Op::Gt if !(is_number(a) || is_number(b)) => UNKNOWN,
-        Op::Le | Op::Lt => left.flipped().and(right),
-        Op::Ge | Op::Gt => left.and(right.flipped()),
         Op::Eq | Op::Ne => {
             let (value, other, trend) = if right.is_fixed() { (b, left, right) } else { (a, right, left) };
-            let equal = match &value.node {
-                ExprNode::Variant(name, _) if name == "Some" && trend.is_fixed() => other,
-                ExprNode::Variant(name, _) if name == "None" => other.flipped(),
+            let equal = match value.node {
+                Node::Construct(Constructor::Some, ..) if trend.is_fixed() => other,
+                Node::Construct(Constructor::None, ..) => other.flipped(),
                 _ if trend.is_fixed() && set.contains(&value) => other,
                 _ => UNKNOWN,
             };
             if op == Op::Eq { equal } else { equal.flipped() }
         }
-        _ => UNKNOWN,
-    }
-}
-
-/// Whether an expression is a number by its form.
-fn is_number(e: &Expr) -> bool {
-    match &e.node {
-        ExprNode::Nat(_) | ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => true,
-        ExprNode::Method(name, _, args) => matches!((name.as_str(), args.len()), ("len" | "n", 0) | ("count", 1)),
-        _ => false,
-    }
-}
-
-/// What is set where `e` is true.
-fn facts<'e>(e: &'e Expr, out: &mut Vec<&'e Expr>) {
-    match &e.node {
-        ExprNode::Method(name, receiver, _) if matches!(name.as_str(), "is_some" | "is" | "is_some_and") => out.push(receiver),
-        ExprNode::Op(Op::And, a, b) => {
-            facts(a, out);
-            facts(b, out);
-        }
-        ExprNode::Op(Op::Eq, a, b) => {
-            let some = |e: &Expr| matches!(&e.node, ExprNode::Variant(name, _) if name == "Some");
-            out.extend(some(b).then_some(&**a));
-            out.extend(some(a).then_some(&**b));
-        }
-        ExprNode::Not(a) => facts_otherwise(a, out),
-        _ => {}
-    }
-}
-
-/// What is set where `e` is false.
-fn facts_otherwise<'e>(e: &'e Expr, out: &mut Vec<&'e Expr>) {
-    match &e.node {
-        ExprNode::Method(name, receiver, _) if matches!(name.as_str(), "is_none" | "is_none_or") => out.push(receiver),
-        ExprNode::Op(Op::Or, a, b) => {
-            facts_otherwise(a, out);
-            facts_otherwise(b, out);
-        }
-        ExprNode::Not(a) => facts(a, out),
-        _ => {}
+        // Only counts change monotonically. The order of sets and options in Rust is not the one used here.
+        _ if a.ty != Ty::Nat => UNKNOWN,
+        Op::Mul if may_be_negative(a, left) || may_be_negative(b, right) => UNKNOWN,
+        Op::Add | Op::Mul => left.and(right),
+        Op::Sub | Op::Ge | Op::Gt => left.and(right.flipped()),
+        Op::Le | Op::Lt => left.flipped().and(right),
+        Op::Div | Op::Rem | Op::And | Op::Or => UNKNOWN,
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
             numbers.extend(resolution.ty(e).filter(|_| is_arithmetic).cloned());
         });
     }
-    let callable: Vec<_> = callable(source).collect();
+    let callable: Vec<_> = callable(source).chain(resolution.fragment).collect();
     let mut this = Lowering {
         source,
         resolution,
@@ -193,7 +193,11 @@ impl<'a> Lowering<'a> {
         let of = self.boxed(of)?;
         let member = match (&of.ty, name.parse()) {
             (Ty::Tuple(_), Ok(index)) => Member { index, name: name.into() },
-            (ty, _) => self.member(&self.structure(&ty.to_string())?.1, name)?,
+            (ty, _) => match self.structure(&ty.to_string()).and_then(|(_, names)| self.member(&names, name)) {
+                // The printer reads only the name.
+                Err(_) if self.resolution.fragment.is_some() => Member { index: 0, name: name.into() },
+                member => member?,
+            },
         };
         Ok(Node::Field(of, member))
     }

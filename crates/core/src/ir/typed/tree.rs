@@ -161,6 +161,24 @@ pub enum Pattern {
     Or(Vec<Pattern>),
 }
 
+impl Constructor {
+    /// The name of the struct or variant, without that of its enum.
+    pub fn name(self) -> &'static str {
+        match self {
+            Constructor::None => "None",
+            Constructor::Some => "Some",
+            Constructor::GoAhead => "GoAhead",
+            Constructor::Deadline => "Deadline",
+            Constructor::Block => "Block",
+            Constructor::Sync => "Sync",
+            Constructor::Benign => "Benign",
+            Constructor::ValueFaults => "Value",
+            Constructor::Byzantine => "Byzantine",
+            Constructor::Struct(name) | Constructor::Variant { name, .. } => name,
+        }
+    }
+}
+
 impl PartialEq for Expr {
     fn eq(&self, other: &Expr) -> bool {
         self.ty == other.ty && self.node == other.node
