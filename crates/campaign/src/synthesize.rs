@@ -205,6 +205,7 @@ impl Generator {
         // The reader knows only the data types that occur in a state, a message, an input or the parameters.
         let mut types: Vec<Ty> = self.palette.iter().filter(|ty| matches!(ty, Ty::Data(_))).cloned().collect();
         types.dedup();
+        types.extend(self.type_for_wanted_mutation());
         while types.len() < count {
             types.push(self.data_type());
         }

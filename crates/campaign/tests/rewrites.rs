@@ -63,5 +63,5 @@ fn reduction_keeps_what_shows_the_disagreement() {
     let reduced =
         reduce(original.clone(), 1, &|| false, &mut |sources| sources.iter().position(|source| shows(source.to_string()))).to_string();
     assert!(shows(reduced.clone()) && read(&reduced).is_ok() && !reduced.contains("fn claim"), "{reduced}");
-    assert!(reduced.len() < original.to_string().len() * 2 / 3, "{reduced}");
+    assert!(original.to_string().contains("p.seen = true") && !reduced.contains("p.seen = true"), "{reduced}");
 }

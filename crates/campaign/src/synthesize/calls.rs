@@ -69,8 +69,26 @@ impl Generator {
         if missing.is_empty() {
             return None;
         }
-        let instance = self.choose(scope, goal, &|operation| missing.contains(&operation))?;
-        Some(self.adapted(scope, &instance, goal, inference, depth.saturating_sub(1)))
+        if let Some(instance) = self.choose(scope, goal, &|operation| missing.contains(&operation)) {
+            return Some(self.adapted(scope, &instance, goal, inference, depth.saturating_sub(1)));
+        }
+        // Few goals may have the type of the result, so a condition compares it with another value.
+        let operation = (*goal == Ty::Bool && depth > 0).then(|| *self.dice.one_of(&missing))?;
+        let types = self.complete(scope, operation, Substitution::default())?;
+        let ty = match self.resolved(&operation.signature().result, &types) {
+            Ty::Option(content) => content.referent().clone().option(),
+            other => other.referent().clone(),
+        };
+        let instance = self.choose(scope, &ty, &|other| other == operation && ty.is_data()).filter(|_| ty != self.state)?;
+        let (call, other) = (self.adapted(scope, &instance, &ty, Open, depth - 1), self.value(scope, &ty, Expected, 0));
+        Some(self.loose(goal, code![Operand(call), " < ", Operand(other)]))
+    }
+
+    /// The type of a field on which a wanted operation that changes its receiver can be called.
+    pub(super) fn type_for_wanted_mutation(&mut self) -> Option<Ty> {
+        let operation = *self.wanted.iter().find(|operation| operation.effects().contains(Effects::ASSIGNS))?;
+        let types = VARIABLES.map(|_| Some(self.dice.one_of(&[Ty::Pid, Ty::Integer(Integer::U8)]).clone()));
+        Some(self.resolve(&operation.signature().receiver?, &types)?.referent().clone())
     }
 
     /// A statement that changes `place` by an operation, if its type has one.
