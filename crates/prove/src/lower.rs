@@ -74,6 +74,7 @@ mod rotations;
 mod rounds;
 mod sets;
 mod simplify;
+mod sources;
 mod symbols;
 mod system;
 mod value;

@@ -2,8 +2,9 @@
 
 use super::bounds::checked;
 use super::eval::{Eval, Hearing, Obligation};
-use super::record::Source;
 use super::rounds::{Relation, relation};
+use super::sources::Source;
+pub(super) use super::sources::When;
 use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
@@ -17,15 +18,6 @@ use crate::ways::Ways;
 use heardof_core::ir::{self, Boundary, Pos, Speaks};
 use heardof_core::typed::Typed;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// What a specification function is asked about.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum When {
-    /// The state at a place, and the heard-of sets of the round after it.
-    At(Place),
-    /// The states before and after a round.
-    Step(Place, Place),
-}
 
 /// The conditions of an algorithm while they are put together.
 pub(super) struct Assembly<'a> {

@@ -11,8 +11,8 @@
 
 use super::conditions::{Assembly, Draft, When, after};
 use super::eval::{Eval, Moment, Obligation};
-use super::record::Source;
 use super::rounds::nobody_blocks;
+use super::sources::Source;
 use super::value::{Value, is_true};
 use super::world::{Lowered, Place, World};
 use crate::condition::ConditionKind;

@@ -12,6 +12,7 @@
 
 use super::bounds::{Usage, check_value};
 use super::simplify::under;
+pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
 use super::world::{Lowered, Place, Trouble, World};
 use crate::term::{Term, TermNode, Terms, Var};
@@ -34,14 +35,6 @@ pub(super) struct Moment {
 pub(super) struct Hearing {
     pub(super) step: usize,
     pub(super) place: Place,
-}
-
-/// A side condition of the text: what must hold wherever control comes to.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Obligation {
-    pub(super) what: &'static str,
-    pub(super) at: Pos,
-    pub(super) formula: Term,
 }
 
 /// What an operation computes from the elements that satisfy its closure.

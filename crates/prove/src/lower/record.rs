@@ -3,68 +3,15 @@
 //! The lowering notes a [`Translated`] wherever it turns a function of the algorithm into formulas. The meanings of symbols are read from
 //! the [`World`] at the end. A symbol without a [`Meaning`] is auxiliary: only the facts about it define it.
 
-use super::eval::Obligation;
+use super::sources::Sources;
 use super::symbols::Symbols;
 use super::world::{Helper, World};
-use crate::term::{Fun, Term};
+use crate::term::Fun;
 use std::collections::BTreeMap;
 
-pub(crate) use super::conditions::When;
 pub(crate) use super::lattice::lattices;
-pub(crate) use super::world::{Fact, Place, Rotation, Waiting};
-
-/// The part of the algorithm that a formula translates.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Source {
-    /// `init`, as a description of copy 0 of the state.
-    Init,
-    /// `halted`, on copy 0 of the state.
-    Halted,
-    /// `coordinator`, in the phase of copy 0.
-    Coordinator,
-    /// `send` and `update` of a round, from copy `step` of the state to the next copy.
-    Round { round: usize, step: usize },
-    /// No process blocks in `ready` of a round that starts at copy 0.
-    Unblocked { round: usize, waiting: Waiting },
-    /// A function of the specification, by its index.
-    Spec { spec: usize, when: When },
-    /// The relation between round number and phase number if copy 0 is the state before this round.
-    RoundNumber { round: usize },
-}
-
-/// The formulas of one [`Source`].
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Translated {
-    /// Each of a round's formulas holds of every step. Otherwise each formula is a complete translation.
-    pub(crate) formulas: Vec<Term>,
-    /// If all of them hold, the function is defined.
-    pub(crate) obligations: Vec<Term>,
-}
-
-/// The translations so far.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Sources {
-    pub(crate) translated: BTreeMap<Source, Translated>,
-    /// Each goal, with the conjuncts that are the goals of its conditions.
-    pub(crate) splits: Vec<(Term, Vec<Term>)>,
-}
-
-impl Sources {
-    /// Notes formulas and obligations of a source, in addition to those noted before.
-    pub(super) fn note<'o>(&mut self, source: Source, formulas: &[Term], obligations: impl IntoIterator<Item = &'o Obligation>) {
-        let translated = self.translated.entry(source).or_default();
-        add_new(&mut translated.formulas, formulas.iter().copied());
-        add_new(&mut translated.obligations, obligations.into_iter().map(|obligation| obligation.formula));
-    }
-}
-
-fn add_new(list: &mut Vec<Term>, terms: impl Iterator<Item = Term>) {
-    for term in terms {
-        if !list.contains(&term) {
-            list.push(term);
-        }
-    }
-}
+pub(crate) use super::sources::{Place, Source, Translated, Waiting, When};
+pub(crate) use super::world::{Fact, Rotation};
 
 /// What a symbol stands for in an execution. Copies of the state and steps are counted from the first state of a condition.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -5,7 +5,7 @@
 
 use super::builtins::unsupported;
 use super::eval::{Eval, Obligation, trouble};
-use super::record::Source;
+use super::sources::Source;
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, Place, Rotation};
 use crate::injected_bug::{Bug, injected};

@@ -11,8 +11,8 @@
 //! Fields that no path of `update` changes are stated separately, as the frame: `∀i. vote'(i) = vote(i)`.
 
 use super::eval::{Eval, Moment, Obligation};
-use super::record::Source;
 use super::simplify::under;
+use super::sources::Source;
 use super::value::Value;
 use super::world::{Lowered, Place, World};
 use crate::term::{Sort, Term, TermNode, Terms};

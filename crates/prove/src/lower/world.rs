@@ -7,7 +7,8 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
-use super::record::Sources;
+use super::sources::Sources;
+pub(super) use super::sources::{Place, Waiting};
 use super::symbols::{Declared, Symbols, without};
 use super::value::{Faults, Fit, Mailbox, Value};
 use crate::injected_bug::{Bug, injected};
@@ -55,24 +56,6 @@ pub(super) enum Helper {
     Zero,
 }
 
-/// A round boundary.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Place {
-    /// The copy of the state; copy 0 is the state before the first round of the condition.
-    pub(crate) copy: usize,
-    /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an initial state.
-    pub(crate) start: bool,
-    /// Phases begun since copy 0.
-    pub(crate) phases: usize,
-}
-
-impl Place {
-    /// The boundary at copy 0.
-    pub(super) const HERE: Place = Place { copy: 0, start: false, phases: 0 };
-    /// The very beginning.
-    pub(super) const START: Place = Place { copy: 0, start: true, phases: 0 };
-}
-
 /// The symbols of the adversary's choice in one round.
 #[derive(Clone, Debug)]
 pub(super) struct Chance {
@@ -91,15 +74,6 @@ pub(super) struct LatticeSymbols {
     /// The joins over all processes, and the variable that they are over.
     pub(super) joins: Vec<(Mailbox, Value)>,
     pub(super) joining: Option<Var>,
-}
-
-/// Which results of `ready` count as blocking.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Waiting {
-    /// Only `Block`. `Sync` guarantees nothing about the mailbox, so it enforces no predicate.
-    Block,
-    /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its round for ever.
-    BlockOrSync,
 }
 
 /// Everything that the formulas of an algorithm share.

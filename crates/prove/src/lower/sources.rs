@@ -1,0 +1,102 @@
+//! Which part of the algorithm each formula translates, and at which round boundary.
+
+use crate::term::Term;
+use heardof_core::ir::Pos;
+use std::collections::BTreeMap;
+
+/// A round boundary.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Place {
+    /// The copy of the state; copy 0 is the state before the first round of the condition.
+    pub(crate) copy: usize,
+    /// Nothing has happened yet: phase 0, round 0, the kernel has all processes, and this is an initial state.
+    pub(crate) start: bool,
+    /// Phases begun since copy 0.
+    pub(crate) phases: usize,
+}
+
+impl Place {
+    /// The boundary at copy 0.
+    pub(super) const HERE: Place = Place { copy: 0, start: false, phases: 0 };
+    /// The very beginning.
+    pub(super) const START: Place = Place { copy: 0, start: true, phases: 0 };
+}
+
+/// Which results of `ready` count as blocking.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Waiting {
+    /// Only `Block`. `Sync` guarantees nothing about the mailbox, so it enforces no predicate.
+    Block,
+    /// Also `Sync(k)` while fewer than k processes are heard: whatever may keep a process in its round for ever.
+    BlockOrSync,
+}
+
+/// What a specification function is asked about.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum When {
+    /// The state at a place, and the heard-of sets of the round after it.
+    At(Place),
+    /// The states before and after a round.
+    Step(Place, Place),
+}
+
+/// A side condition of the text: what must hold wherever control comes to.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Obligation {
+    pub(super) what: &'static str,
+    pub(super) at: Pos,
+    pub(super) formula: Term,
+}
+
+/// The part of the algorithm that a formula translates.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Source {
+    /// `init`, as a description of copy 0 of the state.
+    Init,
+    /// `halted`, on copy 0 of the state.
+    Halted,
+    /// `coordinator`, in the phase of copy 0.
+    Coordinator,
+    /// `send` and `update` of a round, from copy `step` of the state to the next copy.
+    Round { round: usize, step: usize },
+    /// No process blocks in `ready` of a round that starts at copy 0.
+    Unblocked { round: usize, waiting: Waiting },
+    /// A function of the specification, by its index.
+    Spec { spec: usize, when: When },
+    /// The relation between round number and phase number if copy 0 is the state before this round.
+    RoundNumber { round: usize },
+}
+
+/// The formulas of one [`Source`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Translated {
+    /// Each of a round's formulas holds of every step. Otherwise each formula is a complete translation.
+    pub(crate) formulas: Vec<Term>,
+    /// If all of them hold, the function is defined.
+    pub(crate) obligations: Vec<Term>,
+}
+
+/// The translations so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Sources {
+    pub(crate) translated: BTreeMap<Source, Translated>,
+    /// Each goal, with the conjuncts that are the goals of its conditions.
+    pub(crate) splits: Vec<(Term, Vec<Term>)>,
+}
+
+impl Sources {
+    /// Notes formulas and obligations of a source, in addition to those noted before.
+    pub(super) fn note<'o>(&mut self, source: Source, formulas: &[Term], obligations: impl IntoIterator<Item = &'o Obligation>) {
+        let translated = self.translated.entry(source).or_default();
+        add_new(&mut translated.formulas, formulas.iter().copied());
+        add_new(&mut translated.obligations, obligations.into_iter().map(|obligation| obligation.formula));
+    }
+}
+
+fn add_new(list: &mut Vec<Term>, terms: impl Iterator<Item = Term>) {
+    for term in terms {
+        if !list.contains(&term) {
+            list.push(term);
+        }
+    }
+}
