@@ -39,6 +39,7 @@ pub mod run;
 pub mod sift;
 mod step;
 mod text;
+mod waiting;
 
 pub use counterexample::{Counterexample, Round};
 pub use induct::{InductionFigures, InductionReport, assess_induction, induction};

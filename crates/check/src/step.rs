@@ -19,7 +19,6 @@ mod situation;
 
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
-pub use ready::Waiting;
 pub use situation::{Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
