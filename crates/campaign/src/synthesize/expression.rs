@@ -215,7 +215,8 @@ impl Generator {
     }
 
     pub(super) fn arithmetic_operator(&mut self) -> &'static str {
-        if self.chance(100, 15) { *self.dice.one_of(&["+", "+", "-", "-", "*", "/", "%"]) } else { *self.dice.one_of(&["+", "+", "*"]) }
+        let operators: &[&str] = if self.chance(100, 15) { &["+", "+", "-", "-", "*", "/", "%"] } else { &["+", "+", "*"] };
+        operators[self.dice.below(operators.len())]
     }
 
     fn logical(&mut self, scope: &Scope, depth: usize) -> Node {
