@@ -2,7 +2,7 @@
 //!
 //! An operation that has no notation here is printed as `name(receiver, arguments)`.
 
-use super::formula::{Formula, Level, Meaning, Notation, applied, atom, pattern, quantifier, some};
+use super::formula::{Formula, Level, Meaning, Notation, applied, atom, parameters, quantifier, some};
 use super::layout::{Doc, cat, enclosed, group, separated, text};
 use crate::typed::{Builtin, Callee, Constructor, Expr, Function, Lambda, Node};
 use crate::typed::{ContextOp, FunctionOp, HeardOfOp, IntegerOp, MailboxOp, MapOp, OptionOp, PhaseOp, PidOp, SetOp, SystemOp, ValueOp};
@@ -29,11 +29,6 @@ fn comprehension(of: impl Into<String>, such: Doc) -> Doc {
 
 fn cardinality(set: Doc) -> Formula {
     (Level::Atom, enclosed("|", set, "|"))
-}
-
-/// The parameters of a closure: `i, j`.
-pub(super) fn parameters(closure: &Lambda) -> String {
-    closure.params.iter().map(|(p, _)| pattern(p)).collect::<Vec<_>>().join(", ")
 }
 
 /// Whether a helper is printed where it is called.

@@ -6,10 +6,9 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
-use super::calls::parameters;
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
 use crate::ir::Op;
-use crate::typed::{Builtin, Constructor, Expr, Function, Member, Node, Pattern, Typed, Variable};
+use crate::typed::{Builtin, Constructor, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable};
 use crate::typed::{ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp};
 
 /// How strongly a formula binds, weakest first.
@@ -405,6 +404,11 @@ pub(super) fn some(e: &Expr) -> Option<&Expr> {
 /// `head: body`, broken behind the colon.
 pub(super) fn quantifier(head: impl Into<String>, body: Doc) -> Formula {
     (Level::Any, group(vec![text(format!("{}:", head.into())), Doc::Line, body]))
+}
+
+/// The parameters of a closure: `i, j`.
+pub(super) fn parameters(closure: &Lambda) -> String {
+    closure.params.iter().map(|(p, _)| pattern(p)).collect::<Vec<_>>().join(", ")
 }
 
 /// A pattern; `Some` is not printed, `None` is ⊥.

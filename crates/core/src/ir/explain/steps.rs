@@ -7,8 +7,7 @@
 //!     x_p := v
 //! ```
 
-use super::calls::parameters;
-use super::formula::{Case, Level, Meaning, Names, Notation, operands, pattern, symbol};
+use super::formula::{Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol};
 use super::layout::{Doc, cat, group, infix, text, words};
 use super::{INDENT, WIDTH};
 use crate::ir::Op;
