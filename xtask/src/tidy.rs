@@ -136,6 +136,10 @@ const NO_PACKAGES: [&str; 7] =
 /// What core must not even name.
 const NOT_IN_CORE: [&str; 6] = ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
 
+/// The modules of core that make up the model, and the tools' modules, which they must not use.
+const MODEL: [&str; 10] = ["context", "datum", "heard_of", "lockstep", "mailbox", "pid", "process", "set", "system", "value"];
+const NOT_IN_MODEL: [&str; 7] = ["ir::Algorithm", "ir::Expr", "typed::", "program::", "machine::", "semantics::", "describe::"];
+
 /// All findings in the project at `root`.
 pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     let mut findings = vec![];
@@ -246,6 +250,9 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
                 report(k + 1, format!("`{word}` in core, which has no clock, thread, file or socket"));
             }
         }
+        if MODEL.iter().any(|module| file == format!("crates/core/src/{module}.rs")) && NOT_IN_MODEL.iter().any(|w| code.contains(w)) {
+            report(k + 1, "the model does not use the tools' representation".into());
+        }
         if file.starts_with("crates/macros/src/") && code.contains("::heardof::") && !code.contains("::heardof::__private") {
             report(k + 1, "macros emit only paths under `::heardof::__private`".into());
         }
@@ -305,6 +312,7 @@ mod tests {
             ("crates/net/src/a.rs", "std::process::Command::new(x)", "only the command line"),
             ("crates/net/src/a.rs", "let t = SystemTime::now();", "wall clocks jump"),
             ("crates/core/src/a.rs", "use std::thread;", "in core"),
+            ("crates/core/src/mailbox.rs", "use crate::typed::Expr;", "the model does not use"),
             ("crates/macros/src/a.rs", "quote!(::heardof::Value)", "__private"),
             ("algorithms/src/a.rs", "use std::fmt;", "nothing else"),
             ("crates/core/tests/a.rs", "#[ignore]", "no ignored tests"),

@@ -3,10 +3,17 @@
 //! Processes run in lock-step through communication-closed rounds: `send`, then `update` on what was heard. An adversary chooses which
 //! processes each process hears. This crate is the semantics and nothing else: no third-party dependency, no clock, no thread, no socket.
 //!
+//! The crate has two layers. The model is what an algorithm and a running node use:
+//!
 //! * [`process`]: the traits an algorithm implements; [`mailbox`], [`context`]: what its functions see
-//! * [`system`], [`heard_of`]: what its specification sees; [`spec`]: how it is registered
-//! * [`machine`]: one interface to compiled code and to the text; [`lockstep`]: execution; [`trace`]: recordings and their replay
-//! * [`ir`]: the text as data; [`program`]: a text that runs without having been compiled
+//! * [`system`], [`heard_of`]: what its specification sees
+//! * [`value`], [`datum`]: typed and untyped values; [`lockstep`]: execution
+//!
+//! The tools' representation is built on the model, which does not use it:
+//!
+//! * [`spec`], [`describe`](mod@describe): how the attributes register an algorithm; [`ir`]: the algorithm as data
+//! * [`program`]: the evaluator; [`machine`]: one interface to compiled code and to the evaluator
+//! * [`trace`]: recordings and their replay
 //!
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 

@@ -10,3 +10,4 @@ mod prover_verdicts;
 mod restarts;
 mod simulated;
 mod table;
+mod verdicts;

@@ -35,6 +35,9 @@ pub use ty::Ty;
 
 pub(crate) use numbers::calculates;
 
+/// The most nodes in a type; a struct or enum counts as one. `let b = (a, a);` doubles a type.
+const MAX_TYPE_SIZE: usize = 500;
+
 /// The sorts of a text do not fit.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SortError {
@@ -124,6 +127,7 @@ fn solve(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
     let mut inference = Inference::new(algorithm);
     inference.all(algorithm)?;
     inference.settle()?;
+    inference.resolution.types.values().try_for_each(|ty| inference.check_size(ty))?;
     inference.check_aliases()?;
     inference.check_literals()?;
     for (param, function, at) in &inference.ranged {
@@ -408,9 +412,14 @@ impl<'a> Inference<'a> {
             Err(_) if self.resolution.fragment.is_some() => self.solver.fresh(),
             result => result?,
         };
+        self.check_size(&ty)?;
         self.resolution.types.insert(e, ty.clone());
         self.at = outer;
         Ok(ty)
+    }
+
+    fn check_size(&self, ty: &Ty) -> Inferred<()> {
+        if self.solver.fits(ty, &mut { MAX_TYPE_SIZE }) { Ok(()) } else { self.fail(format!("a type has more than {MAX_TYPE_SIZE} parts")) }
     }
 
     /// Whether the meaning of `receiver.name` depends on a type that is still unknown. All integer types share `min` and `max`.

@@ -10,7 +10,7 @@ use crate::datum::Sort;
 use crate::ir::Op;
 use crate::semantics::Stuck;
 use crate::typed::{self, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use total::Total;
 
 type Resolved<T> = Result<T, Stuck>;
@@ -20,7 +20,7 @@ fn wrong<T>(what: &str) -> Resolved<T> {
 }
 
 /// Where the value of a variable is.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Binding {
     Local(Local),
     /// The process of a quantifier.
@@ -39,7 +39,7 @@ pub(super) enum Binding {
 }
 
 /// A parameter of a function: passed on the stack, or known at compile time.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Param {
     Value,
     Known(Binding),
@@ -90,7 +90,7 @@ pub(super) struct Resolver<'a> {
     most: (Local, Register),
     total: Total,
     /// The index in `helpers` of each helper, for each combination of arguments known at compile time.
-    instances: HashMap<(usize, Vec<Param>), usize>,
+    instances: BTreeMap<(usize, Vec<Param>), usize>,
     pub(super) helpers: Vec<Routine>,
 }
 

@@ -4,7 +4,7 @@ use super::Ty;
 use crate::datum::Sort;
 use crate::ir::{Expr, Function, Lambda};
 use heardof_builtins::Builtin;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 /// What a call refers to.
 #[derive(Clone, Copy)]
@@ -19,13 +19,13 @@ pub(crate) type Binder = *const u8;
 /// Types and meanings of the nodes of one algorithm, by address. The borrow keeps the addresses valid.
 #[derive(Default)]
 pub struct Resolution<'a> {
-    pub(super) types: HashMap<*const Expr, Ty>,
-    pub(super) closures: HashMap<*const Lambda, Vec<Ty>>,
-    pub(crate) callees: HashMap<*const Expr, Callee<'a>>,
-    pub(crate) uses: HashMap<*const Expr, Binder>,
-    pub(crate) binders: HashMap<Binder, Ty>,
+    pub(super) types: BTreeMap<*const Expr, Ty>,
+    pub(super) closures: BTreeMap<*const Lambda, Vec<Ty>>,
+    pub(crate) callees: BTreeMap<*const Expr, Callee<'a>>,
+    pub(crate) uses: BTreeMap<*const Expr, Binder>,
+    pub(crate) binders: BTreeMap<Binder, Ty>,
     /// For a binder in a later alternative of an or-pattern, that of the first alternative.
-    pub(crate) alternatives: HashMap<Binder, Binder>,
+    pub(crate) alternatives: BTreeMap<Binder, Binder>,
     pub(crate) structs: BTreeMap<String, Sort>,
     pub(crate) ordered: Vec<Sort>,
     /// The types of the numbers in expressions and patterns.

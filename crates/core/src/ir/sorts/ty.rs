@@ -211,6 +211,18 @@ impl Solver {
         }
     }
 
+    /// Whether `ty` has at most `budget` nodes.
+    pub(super) fn fits(&self, ty: &Ty, budget: &mut usize) -> bool {
+        match ty {
+            Ty::Var(k) if let Some(bound) = &self.bound[*k] => self.fits(bound, budget),
+            _ if *budget == 0 => false,
+            _ => {
+                *budget -= 1;
+                ty.children().into_iter().all(|part| self.fits(part, budget))
+            }
+        }
+    }
+
     /// Whether it is an integer literal's type that nothing has decided yet.
     pub(super) fn is_integer(&self, ty: &Ty) -> bool {
         matches!(self.resolve(ty), Ty::Var(k) if self.numbers[k])

@@ -6,7 +6,7 @@ use crate::Sort;
 use crate::ir::sorts::resolution::{self, Binder};
 use crate::ir::sorts::{SortError, callable};
 use crate::ir::{self, ExprNode, Pat, Pos};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 type Lowered<T> = Result<T, SortError>;
 
@@ -24,11 +24,11 @@ struct Lowering<'a> {
     source: &'a ir::Algorithm,
     resolution: &'a Resolution<'a>,
     callable: Vec<&'a ir::Function>,
-    by_name: HashMap<&'a str, usize>,
+    by_name: BTreeMap<&'a str, usize>,
     helpers: Vec<Helper>,
-    variables: HashMap<Binder, Variable>,
+    variables: BTreeMap<Binder, Variable>,
     /// The variables that are assigned as a whole.
-    assigned: HashSet<Binder>,
+    assigned: BTreeSet<Binder>,
     function: &'a str,
     at: Pos,
     depth: usize,
@@ -36,7 +36,7 @@ struct Lowering<'a> {
 }
 
 pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolution<'a>) -> Lowered<Typed> {
-    let mut assigned = HashSet::new();
+    let mut assigned = BTreeSet::new();
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
@@ -55,7 +55,7 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
         by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).collect(),
         helpers: callable.iter().map(|_| Helper::Waiting).collect(),
         callable,
-        variables: HashMap::new(),
+        variables: BTreeMap::new(),
         assigned,
         function: "",
         at: Pos::default(),

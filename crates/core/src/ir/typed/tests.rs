@@ -47,7 +47,9 @@ fn a_helper_is_no_method() {
 }
 
 #[test]
-fn recursion_and_deep_calls_are_refused() {
+fn recursion_deep_calls_and_huge_types_are_refused() {
+    let error = typed(&format!("(fn f (s ho) (block (let a true) {} true))", "(let a (tuple a a))".repeat(60))).unwrap_err();
+    assert!(error.message.contains("more than 500 parts"), "{error}");
     let error = typed("(fn g () (call h)) (fn h () (call g)) (fn f (s ho) (call g))").unwrap_err();
     assert!(error.message.contains("`g` is recursive"), "{error}");
     let chain: String = (1..500).map(|k| format!("(fn g{k} () (call g{}))", k - 1)).collect();

@@ -1,0 +1,33 @@
+// expect: check -n 1..3 => exit 1 2 3
+use heardof::prelude::*;
+
+#[derive(State)]
+pub struct P { pub bad: bool }
+
+#[process]
+impl Process for P {
+    type Input = bool;
+    type Rounds = (A,);
+    fn init(input: bool, ctx: &Context) -> Self { Self { bad: false } }
+}
+
+pub struct A;
+
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(p: &P, ctx: &Context) -> Outbox<bool> { broadcast(true) }
+    fn update(p: &mut P, mailbox: &Mailbox<bool>, ctx: &Context) {}
+}
+
+#[spec]
+impl P {
+    #[progress(stage = 1)]
+    pub fn reached(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].bad)
+    }
+    #[termination]
+    pub fn done(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].bad)
+    }
+}

@@ -1,0 +1,33 @@
+// expect: prove => exit 1 2
+use heardof::prelude::*;
+
+#[derive(State)]
+pub struct P { pub bad: bool }
+
+#[process]
+impl Process for P {
+    type Input = bool;
+    type Rounds = (A,);
+    fn init(input: bool, ctx: &Context) -> Self { Self { bad: false } }
+}
+
+pub struct A;
+
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(p: &P, ctx: &Context) -> Outbox<bool> { broadcast(true) }
+    fn update(p: &mut P, mailbox: &Mailbox<bool>, ctx: &Context) { let k = if mailbox.is_empty() { 200u8 } else { 0u8 }; p.bad = k + 100 == 44; }
+}
+
+#[spec]
+impl P {
+    #[invariant(always)]
+    pub fn never_bad(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].bad)
+    }
+    #[property]
+    pub fn claim(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].bad)
+    }
+}
