@@ -321,3 +321,15 @@ impl Generator {
         self.item(Some(name), code![parts, "}\n"]);
     }
 }
+
+/// A constructor or a pattern of a variant, from the code for its fields.
+fn variant_syntax(data: &DataType, variant: &Variant, fields: Vec<Vec<Part>>) -> Vec<Part> {
+    let path = code![data.name, variant.name.map(|name| code!["::", name]).unwrap_or_default()];
+    let named =
+        variant.fields.iter().zip(fields).map(|((name, _), field)| code![name.map(|name| code![name, ": "]).unwrap_or_default(), field]);
+    match variant.fields.first() {
+        None => path,
+        Some((None, _)) => code![path, "(", separated(named, ", "), ")"],
+        Some((Some(_), _)) => code![path, " { ", separated(named, ", "), " }"],
+    }
+}

@@ -163,7 +163,7 @@ impl Generator {
             Ty::Data(data) => {
                 let variant = self.dice.one_of(&data.variants);
                 let fields = variant.fields.iter().map(|(_, ty)| code![self.value(scope, ty, Expected, depth)]).collect();
-                return self.loose(ty, super::patterns::variant_syntax(data, variant, fields));
+                return self.loose(ty, super::variant_syntax(data, variant, fields));
             }
             Ty::Progress if self.chance(25, 10) => code!["Progress::Sync(", self.value(scope, &Ty::USIZE, Expected, depth), ")"],
             Ty::Progress => code!["Progress::", *self.dice.one_of(&["GoAhead", "GoAhead", "Deadline", "Deadline", "Block"])],

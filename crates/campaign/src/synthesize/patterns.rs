@@ -1,8 +1,8 @@
 //! Random patterns, and the constructs that use them: `let`, conditions with `let`, and the arms of a `match`.
 
-use super::Generator;
 use super::expression::Inference::{Expected, Open};
 use super::scope::Scope;
+use super::{Generator, variant_syntax};
 use crate::tree::Part::{Declare, Operand};
 use crate::tree::{Binding, DataType, Integer, Node, Part, Symbol, Ty, Variant, code, separated};
 
@@ -15,18 +15,6 @@ struct Position {
     by_reference: bool,
     refutable: bool,
     binds: bool,
-}
-
-/// A constructor or a pattern of a variant, from the code for its fields.
-pub fn variant_syntax(data: &DataType, variant: &Variant, fields: Vec<Vec<Part>>) -> Vec<Part> {
-    let path = code![data.name, variant.name.map(|name| code!["::", name]).unwrap_or_default()];
-    let named =
-        variant.fields.iter().zip(fields).map(|((name, _), field)| code![name.map(|name| code![name, ": "]).unwrap_or_default(), field]);
-    match variant.fields.first() {
-        None => path,
-        Some((None, _)) => code![path, "(", separated(named, ", "), ")"],
-        Some((Some(_), _)) => code![path, " { ", separated(named, ", "), " }"],
-    }
 }
 
 impl Generator {
