@@ -104,6 +104,8 @@ pub enum Reason {
     Induction,
     /// The specification does not say what a good phase is.
     NoLivenessPredicate,
+    /// The termination of a listed problem, of an algorithm whose own specification says nothing about liveness.
+    SafetyOnly,
     /// The function was never due.
     NeverEvaluated,
     /// A violation ended the search.
@@ -123,9 +125,9 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Whether the caller asked to skip the function.
+    /// Whether the caller or the specification asked to skip the function.
     pub fn is_requested(self) -> bool {
-        matches!(self, Reason::LivenessOff | Reason::GoalsOnly | Reason::Induction)
+        matches!(self, Reason::LivenessOff | Reason::GoalsOnly | Reason::Induction | Reason::SafetyOnly)
     }
 }
 
@@ -136,6 +138,7 @@ impl fmt::Display for Reason {
             Reason::GoalsOnly => "only properties and termination were requested",
             Reason::Induction => "skipped by --induction",
             Reason::NoLivenessPredicate => "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness",
+            Reason::SafetyOnly => "the specification has no `#[liveness]` predicate, so only safety was checked",
             Reason::NeverEvaluated => "it applies to no explored state or step",
             Reason::OtherViolation => "a violation ended the search",
             Reason::Invariants => "the induction has a violation",

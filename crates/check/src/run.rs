@@ -240,7 +240,10 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
     let skipped = |kind: &SpecKind| match kind {
         _ if is_liveness(kind) && !options.liveness => Some(Reason::LivenessOff),
         SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. } if options.goals_only => Some(Reason::GoalsOnly),
-        SpecKind::Termination if stages(a).is_empty() => Some(Reason::NoLivenessPredicate),
+        SpecKind::Termination if stages(a).is_empty() => {
+            let is_own = a.specs.iter().any(|spec| spec.kind == SpecKind::Termination && spec.problem.is_none());
+            Some(if is_own { Reason::NoLivenessPredicate } else { Reason::SafetyOnly })
+        }
         _ => None,
     };
     // A vacuous specification is blamed on a list of predicates.

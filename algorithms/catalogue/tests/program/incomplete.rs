@@ -10,7 +10,9 @@ fn check_and_simulate_say_what_they_did_not_cover() {
     let here = folder("incomplete");
     let write = |name: &str, text: &str| std::fs::write(here.join(name), text).expect("the folder is writable");
     let (process, _) = ONE_THIRD_RULE.split_once("#[spec(Consensus)]").expect("the algorithm solves consensus");
-    write("unargued.rs", &format!("{process}#[spec(Consensus)] impl<V: Value + Ord> OneThirdRule<V> {{}}"));
+    let with_spec = |spec: &str| format!("{process}#[spec(Consensus)] impl<V: Value + Ord> OneThirdRule<V> {{ {spec} }}");
+    write("safety.rs", &with_spec(""));
+    write("unargued.rs", &with_spec("#[termination] fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].decision.is_some()) }"));
     let blocking = |condition: &str| {
         let ready = format!("if {condition} {{ Progress::Block }} else {{ Progress::Deadline }}");
         let ready = format!("fn ready(_p: &OneThirdRule<V>, _mailbox: &Mailbox<V>, ctx: &Context) -> Progress {{ {ready} }}");
@@ -18,9 +20,10 @@ fn check_and_simulate_say_what_they_did_not_cover() {
     };
     write("blocks.rs", &blocking("ctx.n() > 0"));
     write("blocks_later.rs", &blocking("ctx.round() > 0"));
-    let table: [(&str, i32, &[&str]); 9] = [
-        ("check unargued.rs -n 2", 3, &["holds: agreement, validity", "not covered: termination - no `#[liveness]`", "UNDECIDED"]),
-        ("check unargued.rs -n 2 --no-liveness", 0, &["not covered: termination - skipped by --no-liveness", "holds, checked"]),
+    let table: [(&str, i32, &[&str]); 10] = [
+        ("check safety.rs -n 2", 0, &["not covered: termination - the specification has no `#[liveness]`", "holds, checked"]),
+        ("check unargued.rs -n 2", 3, &["holds: agreement, validity", "not covered: termination, ends - no `#[liveness]`", "UNDECIDED"]),
+        ("check unargued.rs -n 2 --no-liveness", 0, &["not covered: termination, ends - skipped by --no-liveness", "holds, checked"]),
         ("check blocks.rs -n 2", 1, &["`ready` blocks p0 when it hears {p0, p1}", "violated: termination"]),
         ("simulate blocks.rs --seeds 1 -n 2 --instances 1 --faults none", 1, &["UNDECIDED: instance 0: p0 has not decided"]),
         ("simulate blocks_later.rs --seeds 2 -n 3 --faults none", 1, &["has not decided"]),
