@@ -79,7 +79,10 @@ impl Lower<'_> {
 
     /// `value`, which is matched against these patterns.
     pub(super) fn matched<'p>(&mut self, patterns: impl IntoIterator<Item = &'p Pat>, at: Span, value: String) -> String {
-        if patterns.into_iter().any(names_a_type) { ascribed(UNKNOWN, at, value) } else { value }
+        let typed: Vec<&Pat> = patterns.into_iter().filter(|pattern| names_a_type(pattern)).collect();
+        let value = if typed.is_empty() { value } else { ascribed(UNKNOWN, at, value) };
+        let shown: std::collections::BTreeSet<String> = typed.into_iter().flat_map(suffix_types).collect();
+        shown.iter().fold(value, |value, ty| ascribed(ty, at, value))
     }
 
     /// The text of a type for an ascription. Reports number types that the language does not have.
@@ -136,6 +139,26 @@ pub fn tuple_of(parts: &[String]) -> String {
 /// `value`, which has the type with this text.
 pub(super) fn ascribed(ty: &str, at: Span, value: String) -> String {
     if ty == ANY { value } else { list("ascribe", at, [quoted(ty), value]) }
+}
+
+/// The types that the suffixed literals of a pattern give the matched value: `(_, Some(0u8))` gives `(_, Option<u8>)`.
+fn suffix_types(pattern: &Pat) -> Vec<String> {
+    match pattern {
+        Pat::Lit(syn::PatLit { lit: syn::Lit::Int(k), .. }) if INTEGERS.contains(&k.suffix()) => vec![k.suffix().to_string()],
+        Pat::Paren(inner) => suffix_types(&inner.pat),
+        Pat::Reference(inner) => suffix_types(&inner.pat),
+        Pat::Ident(binding) => binding.subpat.iter().flat_map(|(_, inner)| suffix_types(inner)).collect(),
+        Pat::Or(alternatives) => alternatives.cases.iter().flat_map(suffix_types).collect(),
+        Pat::TupleStruct(some) if some.path.is_ident("Some") => {
+            some.elems.iter().flat_map(suffix_types).map(|ty| format!("Option<{ty}>")).collect()
+        }
+        Pat::Tuple(tuple) => {
+            let at = |k, ty: String| (0..tuple.elems.len()).map(|j| if j == k { ty.clone() } else { ANY.to_string() }).collect::<Vec<_>>();
+            let parts = tuple.elems.iter().enumerate().flat_map(|(k, part)| suffix_types(part).into_iter().map(move |ty| (k, ty)));
+            parts.map(|(k, ty)| format!("({})", tuple_of(&at(k, ty)))).collect()
+        }
+        _ => vec![],
+    }
 }
 
 /// Whether a pattern has a suffixed literal or type arguments.
