@@ -10,12 +10,29 @@
 use super::Obstacle;
 use super::plan::Plan;
 use super::window::{Reading, Window};
-use super::witness::{Cell, Choice, Choices};
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// A number that no state or message is likely to contain.
 pub(super) const UNUSED_NUMBER: i64 = 7_919;
+
+/// A set of choices, by their level in the search.
+pub(super) type Choices = u128;
+
+/// A symbol with its arguments.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Cell {
+    pub(super) fun: Fun,
+    pub(super) arguments: Vec<i64>,
+}
+
+/// The value that the search currently gives a cell.
+pub(super) struct Choice {
+    pub(super) cell: Cell,
+    pub(super) value: i64,
+    /// All values to try, including those tried already. Evaluations add to them.
+    pub(super) candidates: Vec<i64>,
+}
 
 /// Why an evaluation has no result.
 pub(super) enum Interrupt {

@@ -9,30 +9,12 @@
 //! then as 2.
 
 use super::Obstacle;
-use super::evaluate::{Evaluator, Interrupt, UNUSED_NUMBER};
+use super::evaluate::{Cell, Choice, Choices, Evaluator, Interrupt, UNUSED_NUMBER};
 use super::window::Window;
-use crate::term::{Fun, Term, Var};
+use crate::term::{Term, Var};
 
 /// How many terms one search may evaluate.
 const MAX_WORK: u64 = 200_000;
-
-/// A set of choices, by their level in the search.
-pub(super) type Choices = u128;
-
-/// A symbol with its arguments.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Cell {
-    pub(super) fun: Fun,
-    pub(super) arguments: Vec<i64>,
-}
-
-/// The value that the search currently gives a cell.
-pub(super) struct Choice {
-    pub(super) cell: Cell,
-    pub(super) value: i64,
-    /// All values to try, including those tried already. Evaluations add to them.
-    pub(super) candidates: Vec<i64>,
-}
 
 /// A conjunction that must have a truth value.
 #[derive(Clone)]
