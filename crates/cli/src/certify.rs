@@ -2,6 +2,7 @@
 
 use crate::args;
 use crate::check::threads;
+use crate::prove::certificates::{LIMIT, file_names, with_steps};
 use crate::prove::cross_check;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::registry::{Entry, Registry};
@@ -9,10 +10,10 @@ use crate::show::{json, now};
 use crate::{Failure, Verdict};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
-use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::condition::Condition;
 use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::lower::{Lowering, lower_within};
-use heardof_prove::prove::{Proof, Settings};
+use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
 use heardof_prove::vacuity::{self, Consistency};
@@ -21,9 +22,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-/// The most seconds that the solver may take for one certificate.
-const LIMIT: u64 = 60;
 
 pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Failure> {
     let start = now();
@@ -223,38 +221,4 @@ fn rejected(files: &BTreeMap<String, String>, algorithms: &[Demanded<'_>], progr
     };
     let Ok(reasons) = heardof_parallel::map(threads(None), jobs, || Ok(SolverProgram::z3(program, LIMIT)), check);
     reasons.into_iter().flatten().collect()
-}
-
-/// Every condition, followed by its steps.
-fn with_steps(problem: &Problem) -> impl Iterator<Item = &Condition> {
-    problem.conditions.iter().flat_map(|condition| std::iter::once(condition).chain(&condition.steps))
-}
-
-/// The file of each condition and each step, by its name. No two share a file: `a/b_c` and `a_b/c` are told apart by a number.
-fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String> {
-    let (mut files, mut uses) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
-    for condition in with_steps(problem) {
-        files.entry(condition.name.clone()).or_insert_with(|| {
-            let stem = condition.name.replace(['/', ':', '@', ' '], "_");
-            let count = *uses.entry(stem.clone()).and_modify(|count| *count += 1).or_insert(1);
-            if count == 1 { format!("{algorithm}.{stem}.cert") } else { format!("{algorithm}.{stem}~{count}.cert") }
-        });
-    }
-    files
-}
-
-/// One file for each condition that was proved by ground formulas. `problem` may have only some of the algorithm's conditions.
-pub fn write(entry: &Entry, folder: &Path, problem: &Problem, proofs: &[Proof]) -> Result<(), Failure> {
-    let failed = |path: &Path, e: std::io::Error| Failure::usage(format!("{}: {e}", path.display()));
-    std::fs::create_dir_all(folder).map_err(|e| failed(folder, e))?;
-    let mut files = file_names(&entry.name, problem);
-    // The numbers depend on all conditions.
-    files.extend(file_names(&entry.name, &lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem));
-    for (condition, proof) in problem.conditions.iter().zip(proofs) {
-        for (name, text) in proof.certificates(condition) {
-            let path = folder.join(&files[&name]);
-            std::fs::write(&path, text).map_err(|e| failed(&path, e))?;
-        }
-    }
-    Ok(())
 }

@@ -1,5 +1,6 @@
 //! `prove`: every verification condition, for all n.
 
+pub mod certificates;
 pub mod cross_check;
 mod explain_proof;
 mod html;
@@ -201,7 +202,7 @@ fn report(
         minimise(&mut proofs, settings).map_err(failed)?;
     }
     if let Some(folder) = &args.certificates {
-        crate::certify::write(entry, folder, problem, &proofs)?;
+        certificates::write(entry, folder, problem, &proofs)?;
     }
     let judgement = judge(Attempted { entry, problem, requirements, cross_check, proofs: &proofs }, args, settings)?;
     let seconds = since.elapsed().as_secs_f64();
