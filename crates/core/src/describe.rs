@@ -3,6 +3,7 @@
 mod names;
 
 use crate::datum::Sort;
+use crate::declarations::Declarations;
 use crate::ir::sorts::SortError;
 use crate::ir::text::{TextError, parse_functions};
 use crate::ir::{self, Algorithm, ExprNode, Function, Pos, SpecText};
@@ -70,6 +71,9 @@ pub trait RoundText<P> {
 pub trait RoundTexts<P> {
     /// One for each round.
     fn texts() -> Vec<RoundSource>;
+    /// [`Value::declare`] for each message type.
+    #[doc(hidden)]
+    fn declare_messages(_: &mut Declarations) {}
 }
 
 macro_rules! round_texts {
@@ -77,6 +81,10 @@ macro_rules! round_texts {
     ($first:ident $($rest:ident)*) => {
         impl<P: Process, $first: Round<P> + RoundText<P>, $($rest: Round<P> + RoundText<P>),*> RoundTexts<P> for ($first, $($rest,)*) {
             fn texts() -> Vec<RoundSource> { vec![RoundSource::of::<P, $first>(), $(RoundSource::of::<P, $rest>()),*] }
+            fn declare_messages(declarations: &mut Declarations) {
+                $first::Message::declare(declarations);
+                $($rest::Message::declare(declarations);)*
+            }
         }
         round_texts!($($rest)*);
     };
@@ -203,7 +211,10 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         doc: spec.doc.to_string(),
     };
     let generic = |(name, bounds, sort): (&str, &str, Sort)| (name.to_string(), bounds.to_string(), sort);
-    assemble(Texts {
+    let mut declarations = Declarations::default();
+    let types = [P::declare, P::Parameters::declare, P::Request::declare, P::Input::declare, P::Rounds::declare_messages];
+    types.iter().for_each(|declare| declare(&mut declarations));
+    let texts = Texts {
         type_name: P::type_name().to_string(),
         doc: P::doc().to_string(),
         process: P::source().into(),
@@ -218,7 +229,8 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         input: P::Input::sort(),
         transferable: P::transferable(),
         problems: P::problems().into_iter().map(str::to_string).collect(),
-    })
+    };
+    assemble_declared(texts, &declarations)
 }
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.
@@ -316,6 +328,12 @@ pub struct SpecSource {
 
 /// One algorithm of these texts, with every sort inferred.
 pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
+    assemble_declared(texts, &Declarations::default())
+}
+
+/// As [`assemble`], with what the declarations of the types say beyond their sorts.
+#[doc(hidden)]
+pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Algorithm, DescribeError> {
     let type_name = texts.type_name;
     let mut reader = TextReader { of: type_name.clone(), functions: vec![], seen: BTreeSet::new() };
     let mut process = reader.read(&texts.process)?;
@@ -360,7 +378,7 @@ pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
         problems: texts.problems,
     };
     names::check(&algorithm)?;
-    ir::sorts::infer(&mut algorithm).map_err(DescribeError::Sort)?;
+    ir::sorts::infer_lowered(&mut algorithm, declarations).map_err(DescribeError::Sort)?;
     Ok(algorithm)
 }
 

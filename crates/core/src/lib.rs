@@ -20,6 +20,8 @@
 pub mod canonical;
 pub mod context;
 pub mod datum;
+#[doc(hidden)]
+pub mod declarations;
 pub mod describe;
 pub mod heard_of;
 mod injected_bug;

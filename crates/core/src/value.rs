@@ -1,6 +1,7 @@
 //! What every message, input, parameter and field of a state can do; `derive(Data)` and `derive(State)` implement it.
 
 use crate::datum::{Datum, Sort};
+use crate::declarations::Declarations;
 use crate::{Map, Phase, Pid, Set};
 use std::any::Any;
 use std::fmt;
@@ -32,6 +33,9 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     fn is_there(&self) -> bool {
         false
     }
+    /// Records the generic fields of this type and of the types inside it.
+    #[doc(hidden)]
+    fn declare(_: &mut Declarations) {}
 }
 
 /// Why bytes are not a value.
@@ -291,6 +295,9 @@ impl<T: Value> Value for Option<T> {
     fn sort() -> Sort {
         Sort::Option(Box::new(T::sort()))
     }
+    fn declare(declarations: &mut Declarations) {
+        T::declare(declarations);
+    }
     fn to_datum(&self) -> Datum {
         Datum::Option(self.as_ref().map(|t| Arc::new(t.to_datum())))
     }
@@ -327,6 +334,7 @@ macro_rules! tuples {
     ($(($($t:ident $k:tt),*))*) => {$(
         impl<$($t: Value),*> Value for ($($t,)*) {
             fn sort() -> Sort { Sort::Tuple(vec![$($t::sort()),*]) }
+            fn declare(declarations: &mut Declarations) { $($t::declare(declarations);)* }
             fn to_datum(&self) -> Datum { Datum::tuple(vec![$(self.$k.to_datum()),*]) }
             fn from_datum(datum: &Datum) -> Option<Self> {
                 const LEN: usize = [$($k),*].len();
@@ -348,6 +356,9 @@ tuples! { (A 0, B 1) (A 0, B 1, C 2) (A 0, B 1, C 2, D 3) (A 0, B 1, C 2, D 3, E
 impl<T: Value + Ord> Value for Set<T> {
     fn sort() -> Sort {
         Sort::Set(Box::new(T::sort()))
+    }
+    fn declare(declarations: &mut Declarations) {
+        T::declare(declarations);
     }
     fn to_datum(&self) -> Datum {
         Datum::set(self.iter().map(T::to_datum))
@@ -376,6 +387,10 @@ impl<T: Value + Ord> Value for Set<T> {
 impl<K: Value + Ord, V: Value> Value for Map<K, V> {
     fn sort() -> Sort {
         Sort::Map(Box::new(K::sort()), Box::new(V::sort()))
+    }
+    fn declare(declarations: &mut Declarations) {
+        K::declare(declarations);
+        V::declare(declarations);
     }
     fn to_datum(&self) -> Datum {
         Datum::map(self.iter().map(|(k, v)| (k.to_datum(), v.to_datum())).collect())

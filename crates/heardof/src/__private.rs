@@ -8,6 +8,7 @@ use std::fmt::Debug;
 use std::hash::Hasher;
 
 pub use ::std;
+pub use heardof_core::declarations::Declarations;
 pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
 pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_core::process::{Faults, Process, Progress, State};
@@ -73,6 +74,8 @@ pub trait Part: Sized {
     fn shown(&self) -> &dyn Debug;
     /// `Value::sort`
     fn its_sort() -> Sort;
+    /// `Value::declare`
+    fn declare_to(declarations: &mut Declarations);
     /// `Value::to_datum`
     fn datum(&self) -> Datum;
     /// `Value::from_datum`
@@ -102,6 +105,9 @@ impl<T: Value> Part for T {
     }
     fn its_sort() -> Sort {
         Self::sort()
+    }
+    fn declare_to(declarations: &mut Declarations) {
+        Self::declare(declarations);
     }
     fn datum(&self) -> Datum {
         self.to_datum()

@@ -155,6 +155,64 @@ algorithm!(
     }
 );
 algorithm!(
+    generic_type,
+    Option<Pair<u64>>,
+    (A,),
+    [],
+    {
+        #[derive(Data)]
+        pub struct Pair<T>(T, T);
+    },
+    {
+        #[property]
+        fn f(_: &System<Self>) -> bool {
+            let pair = Pair(2, 0);
+            pair.0 + 1 > pair.1
+        }
+    }
+);
+algorithm!(
+    own_operator,
+    Sum,
+    (A,),
+    [],
+    {
+        #[derive(Data)]
+        pub struct Sum(u8);
+        impl std::ops::Add for Sum {
+            type Output = Sum;
+            fn add(self, _: Sum) -> Sum {
+                Sum(9)
+            }
+        }
+    },
+    {
+        #[property]
+        fn f(_: &System<Self>) -> bool {
+            Sum(1) + Sum(1) == Sum(9)
+        }
+    }
+);
+algorithm!(
+    alias_in_helper,
+    u64,
+    (A,),
+    [],
+    {
+        type Term = u64;
+        #[pure]
+        fn next(term: Term) -> Term {
+            term + 1
+        }
+    },
+    {
+        #[property]
+        fn f(s: &System<Self>) -> bool {
+            s.forall(|i| next(s[i].x) > 0) && next(1) > 0
+        }
+    }
+);
+algorithm!(
     understood,
     W,
     (A, B),
@@ -208,9 +266,16 @@ fn what_the_text_cannot_say_is_refused() {
         (error::<unlisted::P>(), "the problem `Base` is a supertrait"),
         (error::<overridden::P>(), "`base` overrides a marked function"),
         (error::<alias::P>(), "the integer type behind `Small"),
+        (error::<generic_type::P>(), "only another use of a generic helper or type makes this a `u64`"),
+        (error::<own_operator::P>(), "`Sum` is not a number"),
     ] {
         assert!(found.contains(wanted), "{wanted}: {found}");
     }
+}
+
+#[test]
+fn an_alias_is_one_type_in_all_calls() {
+    assert_eq!(error::<alias_in_helper::P>(), "");
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Other texts than the six: the published wrong variants and all mutants have conditions too, and what has none is named.
 
 use heardof_check::mutants::generate;
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::{Algorithm, Boundary, SpecKind};
+use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use std::collections::BTreeSet;
 
@@ -30,4 +31,24 @@ fn mutants_are_covered() {
     }
     assert_eq!(gaps, BTreeSet::new());
     assert!(count > 300, "{count}");
+}
+
+#[test]
+fn each_occurrence_of_a_round_has_its_own_conditions() {
+    let mut algorithm = heardof_core::describe::<heardof_algorithms::OneThirdRule<u64>>().expect("it is valid");
+    let inductive = |problem: &Problem| problem.conditions.iter().filter(|c| c.name.starts_with("inductive/")).count();
+    algorithm.specs.iter_mut().for_each(|spec| {
+        if let SpecKind::Invariant(boundary) = &mut spec.kind {
+            *boundary = Boundary::Always;
+        }
+    });
+    let once = inductive(&lower(&algorithm));
+    algorithm.rounds.push(algorithm.rounds[0].clone());
+    let problem = lower(&algorithm);
+    assert_eq!(inductive(&problem), 2 * once);
+    let steps: Vec<_> = problem.conditions.iter().flat_map(|condition| &condition.steps).collect();
+    assert!(steps.iter().any(|step| step.name.contains("#2")));
+    for conditions in [steps, problem.conditions.iter().collect()] {
+        assert!(conditions.iter().all(|a| conditions.iter().all(|b| a.name != b.name || a == b)));
+    }
 }

@@ -5,10 +5,11 @@
 
 use crate::attributes::is_derived;
 use crate::items::Content;
-use crate::names::{everything, item_of, last};
+use crate::names::{everything, item_of, last, name_of};
 use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
+use heardof_core::declarations::Declarations;
 use heardof_syntax::lower::builtins;
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
@@ -69,6 +70,19 @@ pub fn check(world: &World<'_>) {
     }
 }
 
+/// What inference needs to know of the user's value types beyond their sorts.
+pub fn declarations(world: &World<'_>) -> Declarations {
+    let mut declarations = Declarations::default();
+    for id in everything(world) {
+        let entry = world.entry(id);
+        let Content::Type(item) = &entry.content else { continue };
+        for (field, written) in item.shape().iter().flat_map(|shape| shape.generic_fields()) {
+            declarations.generic_field(&name_of(world, id), &field, &written);
+        }
+    }
+    declarations
+}
+
 fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
     if let Some((path, _)) = &item.trait_ {
         let (name, is_own) = trait_name(world, module, path);
@@ -122,7 +136,7 @@ fn hides(world: &World<'_>, module: usize, sig: &Signature) {
 /// The name that a trait is declared with, and whether the user declares it.
 fn trait_name(world: &World<'_>, module: usize, path: &Path) -> (String, bool) {
     match world.resolve(module, path, Space::Type) {
-        Some(Found::Item(id)) => (crate::names::name_of(world, id), true),
+        Some(Found::Item(id)) => (name_of(world, id), true),
         Some(Found::Word(name)) => (name.to_string(), false),
         Some(Found::Standard(path)) => (path.rsplit("::").next().unwrap_or(path).to_string(), false),
         _ => (last_name(path), false),

@@ -8,10 +8,10 @@ use crate::types::arguments;
 use crate::typing::placed;
 use crate::view::Definition;
 use crate::world::{Found, Id, World};
-use crate::{Read, ascriptions, spelling};
+use crate::{Read, ascriptions, impls, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
-use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble};
+use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_declared};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
@@ -106,7 +106,7 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
-    let error = match assemble(texts) {
+    let error = match assemble_declared(texts, &impls::declarations(world)) {
         Ok(algorithm) => return Some(algorithm),
         Err(error) => error,
     };

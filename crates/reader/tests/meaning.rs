@@ -308,6 +308,7 @@ fn written_types_decide_integers() {
     let table = [
         ("", "let k: u8 = 1;"),
         ("", "let k = 1u8;"),
+        ("", "let k = 1; let _ = match k { 0u8 => true, _ => false };"),
         ("", "let (k, _): (u8, bool) = (1, true);"),
         ("", "let k = None::<u8>.unwrap_or(1);"),
         ("", "let k = Option::<u8>::Some(1).unwrap_or(1);"),
@@ -321,13 +322,61 @@ fn written_types_decide_integers() {
         ("#[pure] fn f() -> u8 { 1 }", "let k = f();"),
         ("type Small = u8; #[pure] fn f(_k: &Small) {}", "let k = 1; f(&k);"),
         ("#[pure] fn f(_: u8) {}", "let k = 1; f(k);"),
+        ("#[pure] fn f(_: u8, _: u64) {}", "let k = 1; f(k, 0);"),
     ];
     assert_none(
         table.map(|(items, start)| not_refused(&[("a.rs", &text(items, &format!("{start} p.bad = k > 256;")))], "", "range of u8")),
     );
-    let hidden = ["let k = same::<u8>(1);", "let k = 1; let _ = match k { 0u8 => true, _ => false };"];
+    let hidden = ["let k = same::<u8>(1);"];
     let with = |start| text("#[pure] fn same<T>(x: T) -> T { x }", &format!("{start} p.bad = k + 255 > 0;"));
     assert_none(hidden.map(|start| not_refused(&[("a.rs", &with(start))], "+", "is not visible here")));
+}
+
+/// An algorithm that uses generic helpers and types with `u64`, and then has these statements.
+fn with_generics(items: &str, body: &str) -> String {
+    let generic = "#[pure] fn same<T>(x: T) -> T { x } #[pure] fn again<T>(x: T) -> T { same(x) }
+        #[pure] fn first<T: Value>(z: &Pair<T>) -> T { z.0.clone() }
+        #[derive(Data)] pub struct Pair<T>(pub T, pub T, pub u8); #[derive(Data)] pub enum Vote<T> { No, Yes(T) }";
+    text(&format!("{generic} {items}"), &format!("p.q = again(first(&p.pair)); {body}"))
+        .replace("pub bad: bool,", "pub bad: bool, pub q: u64, pub pair: Pair<u64>, pub vote: Vote<u64>,")
+        .replace("bad: false,", "bad: false, q: 0, pair: Pair(0, 0, 0), vote: Vote::No,")
+}
+
+#[test]
+fn each_use_of_a_generic_item_has_its_own_integer_type() {
+    let refused = [
+        "p.bad = same(2) + 2 < 0;",
+        "p.bad = again(2) + 2 < 0;",
+        "let k = 2; let _ = same(k); p.bad = k + 2 < 0;",
+        "let z = Pair(2, 0, 0); p.bad = z.0 + z.0 < z.1;",
+        "let Pair(a, _, _) = Pair(2, 0, 0); p.bad = a + a < 0;",
+        "p.bad = first(&Pair(2, 0, 0)) + 2 < 0;",
+        "p.bad = match Vote::Yes(2) { Vote::Yes(k) => k + k < 0, Vote::No => false };",
+    ];
+    let refused = refused.map(|body| with_generics("", body));
+    assert_none(refused.map(|text| not_refused(&[("a.rs", &text)], "+", "only another use")));
+    for body in [
+        "p.q = same(3) + 1;",
+        "p.bad = same(p.q) + 1 > 2;",
+        "p.bad = same(2u64) + 1 > 2 && same(1) < 2;",
+        "p.pair = Pair(1 + 1, 0, 2 * 2); p.vote = Vote::Yes(1 + 1);",
+        "let z = Pair(p.q, 0, 0); p.bad = z.1 + 1 > 0;",
+        "let z = Pair(0, 0, 0); p.bad = z.2 + 1 > 0;",
+        "let z = Pair(0, 0, 0).max(p.pair.clone()); p.bad = z.0 + 1 > 0;",
+        "p.bad = match p.vote { Vote::Yes(k) => k + k < 0, Vote::No => false };",
+    ] {
+        algorithm(&[("a.rs", &with_generics("", body))]);
+    }
+}
+
+#[test]
+fn only_generic_helpers_count_towards_the_limit_of_instances() {
+    let chain = |head: &str| {
+        let helpers = (0..16).map(|k| format!("#[pure] fn f{k}{head} {{ f{0}(f{0}(x)) }}\n", k + 1));
+        with_generics(&format!("{} #[pure] fn f16{head} {{ x }}", helpers.collect::<String>()), "p.q = f0(p.q);")
+    };
+    algorithm(&[("a.rs", &chain("(x: u64) -> u64"))]);
+    assert_none([not_refused(&[("a.rs", &chain("<T>(x: T) -> T"))], "", "instances")]);
 }
 
 #[test]

@@ -211,10 +211,8 @@ impl<'a> Lower<'a> {
         }
         for (k, (name, input)) in names.iter().zip(&sig.inputs).enumerate().rev() {
             let FnArg::Typed(typed) = input else { continue };
-            // Of several parameters called `_`, the IR can refer to the last only.
-            if !names[k + 1..].contains(name) {
-                text = self.ascribe_variable(name, &typed.ty, at, text);
-            }
+            let variable = if name == "_" { k.to_string() } else { name.clone() };
+            text = self.ascribe_variable(&variable, &typed.ty, at, text);
         }
         text
     }

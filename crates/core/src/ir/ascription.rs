@@ -7,6 +7,8 @@
 //! |---|---|---|
 //! | `(ascribe "u8" e)` | `in u8` | `e` has the type `u8` |
 //! | `(ascribe-variable x "u8" e)` | `x in u8` | the variable `x` has the type `u8` |
+//! | `(ascribe-variable 0 "u8" e)` | `0 in u8` | the first parameter has the type `u8` |
+//! | `(ascribe ".clone" e)` | `in .clone` | the source applies `clone` to `e`; see [`Erased`] |
 
 use super::{Algorithm, Expr, ExprNode};
 
@@ -36,6 +38,39 @@ impl<'a> Ascription<'a> {
     pub(crate) fn around(self, inner: Expr) -> ExprNode {
         let variable = self.variable.map(|name| format!("{name} ")).unwrap_or_default();
         ExprNode::Call(format!("{variable}in {}", self.written), vec![inner])
+    }
+}
+
+/// An operation of the source that has no effect in the IR: `.clone`, `.*`. It is present only until the algorithm is assembled.
+#[derive(Clone, Copy)]
+pub(crate) struct Erased<'a> {
+    /// The name of the method, or `*`.
+    pub(crate) operation: &'a str,
+    /// Whether only the user's code can define it for a struct or an enum. The text then ends in `!`.
+    pub(crate) is_never_standard: bool,
+}
+
+impl<'a> Erased<'a> {
+    /// The erased operation that `node` is, and its receiver.
+    pub(crate) fn of(node: &'a ExprNode) -> Option<(Self, &'a Expr)> {
+        let (ascription, receiver) = Ascription::of(node)?;
+        let text = ascription.written.strip_prefix('.')?;
+        Some((Erased { operation: text.trim_end_matches('!'), is_never_standard: text.ends_with('!') }, receiver))
+    }
+
+    pub(crate) fn is_dereference(self) -> bool {
+        self.operation == "*"
+    }
+}
+
+/// Replaces each erased operation by its receiver.
+pub(crate) fn remove_erased_operations(algorithm: &mut Algorithm) {
+    for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+        body.walk_mut(&mut |e| {
+            while let Some((_, receiver)) = Erased::of(&e.node) {
+                *e = receiver.clone();
+            }
+        });
     }
 }
 

@@ -11,8 +11,10 @@
 mod data;
 mod exhaustive;
 pub(crate) mod fragment;
+mod instances;
 mod methods;
 mod numbers;
+mod overridden;
 pub(crate) mod resolution;
 #[cfg(test)]
 mod tests;
@@ -20,9 +22,10 @@ mod ty;
 pub mod typing;
 mod written;
 
-use super::ascription::{self, Ascription};
+use super::ascription::{self, Ascription, Erased};
 use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind};
 use crate::datum::Sort;
+use crate::declarations::Declarations;
 use heardof_builtins::{Builtin, Owner};
 use resolution::{Callee, Resolution};
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,6 +64,7 @@ impl std::error::Error for SortError {}
 /// statements, literals and helpers decide nothing, they are removed.
 pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
     let inference = solve(algorithm)?;
+    inference.check_operands()?;
     let mut sorts = vec![];
     visit(algorithm, &mut |e| {
         if let ExprNode::Lambda(closure) = &e.node {
@@ -83,6 +87,15 @@ pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
         });
     }
     Ok(())
+}
+
+/// As [`infer`], for IR that was lowered from Rust. Refuses what rustc gives another meaning than inference does.
+pub(crate) fn infer_lowered(algorithm: &mut Algorithm, declarations: &Declarations) -> Result<(), SortError> {
+    let inference = solve(algorithm)?;
+    inference.check_own_operations(algorithm, declarations)?;
+    instances::check(algorithm, &inference.finish(), declarations)?;
+    ascription::remove_erased_operations(algorithm);
+    infer(algorithm)
 }
 
 /// The sorts that some part of the text compares by order (`<`, `min`, `most_often`, `max_by_key`, ..), equality aside.
@@ -202,6 +215,7 @@ struct Inference<'a> {
     literals: Vec<(u64, Ty, String, Pos)>,
     /// The unknowns that stand for written names which inference does not know, with those names.
     opaque: Vec<(Ty, String)>,
+    instances: instances::Instances<'a>,
     /// The result so far; its types still contain unknowns.
     resolution: Resolution<'a>,
 }
@@ -272,6 +286,7 @@ impl<'a> Inference<'a> {
             passed: None,
             literals: vec![],
             opaque: vec![],
+            instances: instances::Instances::default(),
             resolution: Resolution::default(),
         }
     }
@@ -309,11 +324,15 @@ impl<'a> Inference<'a> {
             }
         }
         for f in &a.functions {
+            if self.is_instantiated(f) {
+                continue;
+            }
             let Signature { params, result, .. } = self.signatures[&f.name].clone();
             self.one(f, params, result)?;
         }
         for spec in &a.specs {
             let params = match (&spec.kind, spec.speaks) {
+                (SpecKind::Helper, _) if self.is_instantiated(&spec.function) => continue,
                 (SpecKind::Helper, _) => {
                     let Signature { params, result, .. } = self.signatures[&spec.function.name].clone();
                     self.unify(&result, &Ty::Bool)?;
@@ -374,6 +393,14 @@ impl<'a> Inference<'a> {
 
     /// Calls that waited, until nothing changes; what is then still unknown is an error.
     fn settle(&mut self) -> Inferred<()> {
+        self.resolve_pending()?;
+        let Some(call) = self.pending.first() else { return Ok(()) };
+        let message = format!("the sort of the receiver of `{}` is not known; write the type on the closure", call.name);
+        Err(SortError { function: call.function.clone(), at: call.at, message })
+    }
+
+    /// Infers the calls that waited, until the receivers of all that remain are unknown.
+    fn resolve_pending(&mut self) -> Inferred<()> {
         loop {
             let waiting = std::mem::take(&mut self.pending);
             let before = waiting.len();
@@ -391,13 +418,8 @@ impl<'a> Inference<'a> {
                 let fits = ty.and_then(|ty| self.unify(&ty, &call.result));
                 self.pass_over(fits)?;
             }
-            if self.pending.is_empty() {
+            if self.pending.is_empty() || self.pending.len() == before {
                 return Ok(());
-            }
-            if self.pending.len() == before {
-                let call = &self.pending[0];
-                let message = format!("the sort of the receiver of `{}` is not known; write the type on the closure", call.name);
-                return Err(SortError { function: call.function.clone(), at: call.at, message });
             }
         }
     }
@@ -414,6 +436,7 @@ impl<'a> Inference<'a> {
         };
         self.check_size(&ty)?;
         self.resolution.types.insert(e, ty.clone());
+        self.note_arithmetic(e);
         self.at = outer;
         Ok(ty)
     }
@@ -424,10 +447,15 @@ impl<'a> Inference<'a> {
 
     /// Whether the meaning of `receiver.name` depends on a type that is still unknown. All integer types share `min` and `max`.
     fn must_wait(&self, receiver: &Ty, name: &str) -> bool {
-        matches!(receiver, Ty::Var(_)) && !(self.solver.is_integer(receiver) && Builtin::find(Owner::Value, name).is_some())
+        matches!(receiver, Ty::Var(_))
+            && self.solver.name(receiver).is_none()
+            && !(self.solver.is_integer(receiver) && Builtin::find(Owner::Value, name).is_some())
     }
 
     fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {
+        if let Some((_, receiver)) = Erased::of(&e.node) {
+            return self.expr(receiver);
+        }
         if let Some((ascription, inner)) = Ascription::of(&e.node) {
             return self.ascribed(ascription, inner);
         }
@@ -549,8 +577,9 @@ impl<'a> Inference<'a> {
     fn closure(&mut self, l: &'a Lambda) -> Inferred<Arg> {
         let scope = self.vars.len();
         let mut params = vec![];
+        let generics = if self.is_in_instance() { Generics::Unknown } else { Generics::Instantiated };
         for (pat, written) in &l.params {
-            let ty = self.written(written.as_deref().unwrap_or("_"), Generics::Instantiated)?;
+            let ty = self.written(written.as_deref().unwrap_or("_"), generics)?;
             self.pattern(pat, &ty)?;
             params.push(ty);
         }

@@ -26,10 +26,12 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
 pub fn implement(shape: &Shape) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
+    let declare = declare(shape);
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
             fn sort() -> ::heardof::__private::Sort { #sort }
+            fn declare(__declarations: &mut ::heardof::__private::Declarations) { #declare }
             fn to_datum(&self) -> ::heardof::__private::Datum { #to_datum }
             fn from_datum(__datum: &::heardof::__private::Datum) -> ::heardof::__private::std::option::Option<Self> { #from_datum }
             fn visit(&self, __f: &mut dyn ::heardof::__private::std::ops::FnMut(&dyn ::heardof::__private::std::any::Any)) { #visit }
@@ -61,6 +63,13 @@ fn sort(shape: &Shape) -> TokenStream {
         let fields = shape.variants.iter().map(field_sorts);
         quote!(::heardof::__private::Sort::Struct(#name, #(#fields)*))
     }
+}
+
+fn declare(shape: &Shape) -> TokenStream {
+    let name = shape.ident.unraw().to_string();
+    let (fields, written): (Vec<String>, Vec<String>) = shape.generic_fields().into_iter().unzip();
+    let parts = shape.variants.iter().flat_map(|v| &v.fields).map(|f| part(&f.ty, "declare_to"));
+    quote!(#(__declarations.generic_field(#name, #fields, #written);)* #(#parts(__declarations);)*)
 }
 
 fn to_datum(shape: &Shape) -> TokenStream {

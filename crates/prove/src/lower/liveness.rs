@@ -144,7 +144,10 @@ impl Assembly<'_> {
     }
     /// A stage that was reached is there after round `k` of the phase: more than is asked for, and easier to prove where it is so.
     fn stays_for_a_round(&mut self, stage: usize, k: usize, reached: &[usize], goals: &[usize]) -> Vec<Condition> {
-        let (round, ends) = (&self.algorithm.rounds[k].name, k + 1 == self.algorithm.rounds.len());
+        let (name, ends) = (&self.algorithm.rounds[k].name, k + 1 == self.algorithm.rounds.len());
+        // Proofs of steps are shared by name, so each occurrence of a round in the phase needs its own.
+        let occurrence = self.algorithm.rounds[..=k].iter().filter(|round| round.name == *name).count();
+        let round = if occurrence == 1 { name.clone() } else { format!("{name}#{occurrence}") };
         let mut draft = self.before(k);
         self.assume_specs(&mut draft, Origin::Progress, reached, Place::HERE);
         let trouble = self.assume_round(&mut draft, k, 0, &[]).err();

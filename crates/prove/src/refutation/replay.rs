@@ -45,6 +45,9 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
     };
     let algorithm = machine.algorithm();
     let Some(k) = algorithm.rounds.iter().position(|r| r.name == *round) else { return Replay::Not(format!("no round is called {round}")) };
+    if algorithm.rounds[k + 1..].iter().any(|r| r.name == *round) {
+        return Replay::Not(format!("{round} occurs more than once in the phase"));
+    }
     match Typed::new(algorithm) {
         Ok(typed) if requests(&typed) => return Replay::Not("requests are not replayed".into()),
         Ok(_) => {}

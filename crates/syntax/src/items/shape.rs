@@ -2,8 +2,9 @@
 //! structs and enums.
 
 use crate::errors::Errors;
+use crate::lower::types::has_name;
 use proc_macro2::{Ident, TokenStream};
-use quote::quote;
+use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 use syn::{Data, DeriveInput, Fields, GenericParam, Generics, Index, Member, Type};
 
@@ -50,6 +51,17 @@ fn fields(fields: &Fields) -> Vec<Field> {
 }
 
 impl Shape {
+    /// The fields whose types mention a generic parameter: the name, in an enum `Variant::field`, and the type as written.
+    pub fn generic_fields(&self) -> Vec<(String, String)> {
+        let parameters = self.generics.type_params().map(|p| &p.ident).chain(self.generics.const_params().map(|p| &p.ident));
+        let parameters: Vec<String> = parameters.map(|name| name.unraw().to_string()).collect();
+        let parameters: Vec<&str> = parameters.iter().map(String::as_str).collect();
+        let fields = self.variants.iter().flat_map(|variant| variant.fields.iter().map(move |field| (variant, field)));
+        let generic = fields.filter(|(_, field)| has_name(field.ty.to_token_stream(), &parameters));
+        let name = |v: &Variant, f: &Field| if self.is_enum { format!("{}::{}", v.name, f.name) } else { f.name.clone() };
+        generic.map(|(variant, field)| (name(variant, field), field.ty.to_token_stream().to_string())).collect()
+    }
+
     /// The shape of `input`, if it is one of a value; otherwise there is an error.
     pub fn new(input: &DeriveInput, errors: &mut Errors) -> Option<Shape> {
         let name = input.ident.unraw().to_string();

@@ -7,7 +7,10 @@ use crate::ir::{Expr, Pat};
 
 impl<'a> Inference<'a> {
     pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
-        match self.solver.resolve(of) {
+        if let Some(ty) = self.solver.open_field(of, name) {
+            return Ok(ty);
+        }
+        match self.solver.name(of).map_or_else(|| self.solver.resolve(of), Ty::Named) {
             Ty::Named(of) => match self.structs.get(of) {
                 Some(Sort::Struct(_, fields)) if fields.iter().any(|(n, _)| *n == name) => {
                     Ok(fields.iter().find(|(n, _)| *n == name).map(|(_, s)| Ty::of(s)).unwrap_or(Ty::Unit))
@@ -53,20 +56,23 @@ impl<'a> Inference<'a> {
         }
     }
 
-    fn named(&self, name: &str) -> Inferred<Ty> {
-        match self.structs.get(name) {
-            Some(sort) => Ok(Ty::of(sort)),
+    fn named(&mut self, name: &str) -> Inferred<Ty> {
+        match self.structs.get(name).cloned() {
+            Some(sort) => Ok(self.constructed(&sort)),
             None => self.fail(format!("`{name}` is not a struct or enum of a state, message, input or parameter")),
         }
     }
 
     /// The enum and the sorts of the fields of a variant such as `Kind::A`.
-    fn variant_fields(&self, name: &str) -> Inferred<(Ty, Vec<(String, Ty)>)> {
+    fn variant_fields(&mut self, name: &str) -> Inferred<(Ty, Vec<(String, Ty)>)> {
         let (of, variant) = name.split_once("::").unwrap_or((name, ""));
-        if let Some(sort @ Sort::Enum(_, variants)) = self.structs.get(of)
+        if let Some(sort @ Sort::Enum(_, variants)) = &self.structs.get(of).cloned()
             && let Some((_, fields)) = variants.iter().find(|(v, _)| *v == variant)
         {
-            return Ok((Ty::of(sort), fields.iter().map(|(n, s)| (n.to_string(), Ty::of(s))).collect()));
+            let ty = self.constructed(sort);
+            let of_field = |name, sort| self.solver.open_field(&ty, &format!("{variant}::{name}")).unwrap_or_else(|| Ty::of(sort));
+            let fields = fields.iter().map(|(name, sort)| (name.to_string(), of_field(name, sort))).collect();
+            return Ok((ty, fields));
         }
         self.fail(format!("`{name}` is not a variant of an enum of a state, message, input or parameter"))
     }

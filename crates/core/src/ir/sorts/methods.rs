@@ -36,7 +36,7 @@ impl<'a> Inference<'a> {
 
     /// The type of the call `e`, which is `receiver.name(args)`.
     pub(super) fn method(&mut self, e: &'a Expr, name: &'a str, receiver: &Ty, args: &[Arg]) -> Inferred<Ty> {
-        if matches!(receiver, Ty::Named(_)) && self.methods.contains(name) {
+        if self.solver.name(receiver).is_some() && self.methods.contains(name) {
             return self.user_function(e, name, Some(receiver), args);
         }
         let own = owner(receiver).and_then(|owner| Builtin::find(owner, name));
@@ -126,10 +126,10 @@ impl<'a> Inference<'a> {
     }
 
     fn user_function(&mut self, e: &'a Expr, name: &'a str, receiver: Option<&Ty>, args: &[Arg]) -> Inferred<Ty> {
-        let Some(signature) = self.signatures.get(name) else {
+        let Some(signature) = self.instantiate(name).or_else(|| self.signatures.get(name).cloned()) else {
             return self.fail(format!("the tools cannot read `{name}`; write `#[pure]` on it"));
         };
-        let Signature { params, result, .. } = signature.clone().fresh(&mut self.solver);
+        let Signature { params, result, .. } = signature.fresh(&mut self.solver);
         self.resolution.callees.insert(e, Callee::Helper(name));
         let args = (0..args.len()).map(|k| self.value(name, args, k)).collect::<Inferred<Vec<_>>>()?;
         let given: Vec<Ty> = receiver.cloned().into_iter().chain(args).collect();

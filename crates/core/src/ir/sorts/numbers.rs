@@ -41,6 +41,22 @@ impl Inference<'_> {
         undecided.iter().try_for_each(|ty| self.unify(ty, &Ty::Nat))
     }
 
+    /// Refuses arithmetic and joins on types that have them only through the user's own code.
+    pub(super) fn check_operands(&self) -> Inferred<()> {
+        for demand in &self.demands {
+            let message = match (demand.is, self.solver.settled(&demand.of)) {
+                (Demand::Order | Demand::Value, _) | (_, Ty::Var(_)) | (Demand::Number, Ty::Nat | Ty::Word(_)) => continue,
+                (Demand::Number, ty) => format!("`{ty}` is not a number; write a `#[pure] fn` instead of the operator"),
+                // A struct or an enum can implement `JoinSemilattice`. The tools that need its `join` report that they lack it.
+                (Demand::Join, Ty::Set(_) | Ty::Named(_)) => continue,
+                (Demand::Join, ty) if self.generics.values().any(|sort| Ty::of(sort) == ty) => continue,
+                (Demand::Join, ty) => format!("`{ty}` is not a join-semilattice; take a `Set`, or a type parameter `L: JoinSemilattice`"),
+            };
+            return Err(SortError { function: demand.function.clone(), at: demand.at, message });
+        }
+        Ok(())
+    }
+
     /// Refuses a literal outside the range of its type.
     pub(super) fn check_literals(&self) -> Inferred<()> {
         for (value, ty, function, at) in self.literals.iter().filter(|(_, ty, ..)| self.alias_of(ty).is_none()) {
@@ -92,6 +108,8 @@ mod tests {
             ("u64", "(block (let k 256) (ascribe-variable k \"&'a mut u8\" k))", "out of the range of u8"),
             ("u64", "(ascribe \"heardof::Set<(u16, _)>\" (call Set::of (tuple 65536 1)))", "out of the range of u16"),
             ("u64", "(ascribe \"i128\" 1)", "`i128` is outside the subset"),
+            ("u64", "(op + (field p vote) (field p vote))", "`Option<u64>` is not a number"),
+            ("u64", "(method join (field p vote) (field p vote))", "`Option<u64>` is not a join-semilattice"),
             // An alias that a macro cannot see through.
             ("u64", "(op + (ascribe \"Term\" 1) 1)", "the integer type behind `Term`"),
             ("u64", "(op + (field (ascribe \"Pair\" (tuple 1 2)) 0) 1)", "the integer type behind `Pair`"),

@@ -146,12 +146,28 @@ impl fmt::Display for Ty {
     }
 }
 
+/// A value of a generic struct or enum whose type arguments are not known to be those of the algorithm.
+pub(super) struct Open {
+    pub name: &'static str,
+    pub fields: Vec<OpenField>,
+}
+
+/// A field whose type depends on the type arguments.
+pub(super) struct OpenField {
+    pub name: String,
+    pub ty: Ty,
+    /// Its type with the type arguments of the algorithm.
+    pub declared: Ty,
+}
+
 /// What the unknowns are, as far as found out.
 #[derive(Default)]
 pub(super) struct Solver {
     bound: Vec<Option<Ty>>,
     /// Unknowns that are numbers: `i32` unless something says otherwise, as in Rust.
     numbers: Vec<bool>,
+    /// Unknowns that are instances of a generic type.
+    open: BTreeMap<usize, Open>,
 }
 
 impl Solver {
@@ -165,6 +181,40 @@ impl Solver {
         let ty = self.fresh();
         *self.numbers.last_mut().expect("just pushed") = true;
         ty
+    }
+
+    pub(super) fn open(&mut self, open: Open) -> Ty {
+        self.open.insert(self.bound.len(), open);
+        self.fresh()
+    }
+
+    /// The name of the struct or enum, if it is known.
+    pub(super) fn name(&self, ty: &Ty) -> Option<&'static str> {
+        match self.resolve(ty) {
+            Ty::Named(name) => Some(name),
+            Ty::Var(k) => Some(self.open.get(&k)?.name),
+            _ => None,
+        }
+    }
+
+    /// The type of a field, if it depends on type arguments that are still open.
+    pub(super) fn open_field(&self, ty: &Ty, name: &str) -> Option<Ty> {
+        let Ty::Var(k) = self.resolve(ty) else { return None };
+        self.open.get(&k)?.fields.iter().find(|field| field.name == name).map(|field| field.ty.clone())
+    }
+
+    /// Passes the fields of the unknown `k` on to `ty`, which it was just bound to.
+    fn transfer_fields(&mut self, k: usize, ty: &Ty) -> bool {
+        let Some(open) = self.open.remove(&k) else { return true };
+        if let (Ty::Var(target), None) = (ty, self.name(ty)) {
+            self.open.insert(*target, open);
+            return true;
+        }
+        self.name(ty) == Some(open.name)
+            && open.fields.iter().all(|field| {
+                let other = self.open_field(ty, &field.name).unwrap_or_else(|| field.declared.clone());
+                self.unify(&field.ty, &other)
+            })
     }
 
     /// Follows unknowns at the top.
@@ -193,15 +243,15 @@ impl Solver {
             (Ty::Var(j), Ty::Var(k)) => {
                 let number = self.numbers[*j] || self.numbers[*k];
                 self.numbers[*k] = number;
-                self.bound[*j] = Some(b);
-                true
+                self.bound[*j] = Some(b.clone());
+                self.transfer_fields(*j, &b)
             }
             (Ty::Var(k), ty) | (ty, Ty::Var(k)) => {
                 if self.occurs(*k, ty) || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_))) {
                     return false;
                 }
                 self.bound[*k] = Some(ty.clone());
-                true
+                self.transfer_fields(*k, ty)
             }
             _ => {
                 let (xs, ys) = (a.children(), b.children());

@@ -20,12 +20,20 @@ impl<'a> Inference<'a> {
     pub(super) fn ascribed(&mut self, ascription: Ascription<'_>, inner: &'a Expr) -> Inferred<Ty> {
         let written = self.written(ascription.written, Generics::Unknown)?;
         if let Some(name) = ascription.variable {
-            self.unify(&self.variable(name)?.1, &written)?;
+            self.unify(&self.ascribed_variable(name)?, &written)?;
             return self.expr(inner);
         }
         let ty = self.expr(inner)?;
         self.unify(&ty, &written)?;
         Ok(ty)
+    }
+
+    /// The type of the variable that an ascription names. A number is the position of a parameter.
+    pub(super) fn ascribed_variable(&self, name: &str) -> Inferred<Ty> {
+        match name.parse::<usize>().ok().and_then(|position| self.vars.get(position)) {
+            Some((_, ty)) => Ok(ty.clone()),
+            None => Ok(self.variable(name)?.1),
+        }
     }
 
     /// The type that `text` names: `&V`, `u8`, `&Option<(Pid, _)>`. A macro cannot see through an alias, so an unknown name is an
@@ -43,8 +51,11 @@ impl<'a> Inference<'a> {
         let (path, arguments) = text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
         let name = path.trim_end_matches([':', ' ']).rsplit("::").next().unwrap_or(path).trim();
         let generic = self.generics.get(name).filter(|_| generics == Generics::Instantiated);
-        if let Some(sort) = generic.or_else(|| self.structs.get(name)) {
+        if let Some(sort) = generic {
             return Ok(Ty::of(sort));
+        }
+        if let Some(sort) = self.structs.get(name).cloned() {
+            return Ok(self.constructed(&sort));
         }
         let boxed = |ty: &Ty| Box::new(ty.clone());
         Ok(match (name, self.all_written(arguments, generics)?.as_slice()) {
@@ -68,7 +79,7 @@ impl<'a> Inference<'a> {
             _ => match WORDS.iter().find(|word| **word == name) {
                 Some(word) => Ty::Word(word),
                 None => {
-                    let unknown = self.solver.fresh();
+                    let unknown = self.unknown_name(name);
                     self.opaque.push((unknown.clone(), name.to_string()));
                     unknown
                 }
