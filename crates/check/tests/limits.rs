@@ -51,7 +51,11 @@ fn an_interrupt_leaves_the_finished_sizes() {
     let machine = Sketch { input: "bool", specs: &[invariant], ..BASE }.machine();
     for n in [Some(2..=4), None] {
         let (options, interrupt) = (Options { n, ..Options::default() }, Interrupt::new());
-        let progress = |news: Progress| (news.n == 3).then(|| interrupt.raise(Limit::Memory)).unwrap_or_default();
+        let progress = |news: Progress| {
+            if news.n == 3 {
+                interrupt.raise(Limit::Memory);
+            }
+        };
         let monitor = Monitor::default().on_progress(&progress).interrupted_by(&interrupt);
         let assessment = assess(&machine, &options, monitor).expect("it is covered");
         assert_eq!(assessment.report.figures.last().map(|figures| figures.n), Some(2));

@@ -289,7 +289,6 @@ fn broken_json(broken: &Broken) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_check::limits::Cause;
     use heardof_core::machine::Interpreted;
     use std::path::Path;
 
