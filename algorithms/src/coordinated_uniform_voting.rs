@@ -142,6 +142,11 @@ impl<V: Value + Ord> CoordinatedUniformVoting<V> {
     pub fn all_vote(s: &System<Self>) -> bool {
         implies(s.exists(|i| s[i].decision.is_some()), s.forall(|i| s[i].vote.is_some()))
     }
+    /// Every process hears the majority that `ready` waits for.
+    #[liveness]
+    pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
+        2 * ho.min_len() > ho.n()
+    }
     /// Everybody hears the coordinator.
     #[liveness(rounds(Lead))]
     pub fn coordinator_is_heard(ho: &HeardOf<Self>) -> bool {

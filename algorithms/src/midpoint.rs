@@ -107,6 +107,11 @@ impl Midpoint {
                 && s[i].decision.is_none_or(|d| s.exists(|j| s.initially(j).x <= d) && s.exists(|j| d <= s.initially(j).x))
         })
     }
+    /// Every process hears the majority that `ready` waits for.
+    #[liveness]
+    pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
+        2 * ho.min_len() > ho.n()
+    }
     /// The round in which values get near enough. Every run has one, after as many rounds as the range can be halved.
     #[liveness]
     pub fn last_round(s: &System<Self>, _ho: &HeardOf<Self>) -> bool {

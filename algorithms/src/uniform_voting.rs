@@ -130,6 +130,11 @@ impl<V: Value + Ord> UniformVoting<V> {
     pub fn all_vote(s: &System<Self>) -> bool {
         implies(s.exists(|i| s[i].decision.is_some()), s.forall(|i| s[i].vote.is_some()))
     }
+    /// Every process hears the majority that `ready` waits for.
+    #[liveness]
+    pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
+        2 * ho.min_len() > ho.n()
+    }
     /// A space-uniform first round.
     #[liveness(rounds(Agree))]
     pub fn uniform(ho: &HeardOf<Self>) -> bool {

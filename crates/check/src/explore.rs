@@ -1,6 +1,6 @@
 //! Breadth-first exploration of the states reachable from one initial configuration.
 
-use crate::hash::States;
+use crate::hash::{FastMap, States};
 use crate::joint::{Covered, Numbered, Trouble};
 use crate::judge::{Judge, Together};
 use crate::limits::Limit;
@@ -303,6 +303,43 @@ impl Explored {
             found: vec![],
             examined: BTreeSet::new(),
         }
+    }
+
+    /// Whether some run repeats a state, reaches an unexplored one, or ends only after a process has halted.
+    pub fn has_lasting_run(&self, stepper: &mut Stepper<'_>, rules: &[Numbered], rounds: usize) -> Result<bool, Halt> {
+        if self.dead_ends.is_empty() {
+            return Ok(true);
+        }
+        let following = ((1u64 << stepper.set.n) - 1) & !stepper.set.fault.byzantine;
+        // A depth-first search. The map tells for each visited state whether it is on the current path.
+        let (mut on_path, mut stack) = (FastMap::<usize, bool>::default(), vec![(0, false)]);
+        while let Some((state, is_leaving)) = stack.pop() {
+            Halt::poll(stepper)?;
+            if is_leaving {
+                on_path.insert(state, false);
+                continue;
+            }
+            match on_path.get(&state) {
+                Some(true) => return Ok(true),
+                Some(false) => continue,
+                None => on_path.insert(state, true),
+            };
+            let row = self.states.row(state);
+            let (round, active) = (stepper.round(row), stepper.active(row).map_err(|why| Halt::Function("halted", why))?);
+            if active != following || stepper.set.facts.uses_round && round >= rounds {
+                return Ok(true);
+            }
+            let mut next = BTreeSet::new();
+            let result = stepper.successors(row, &self.firsts, &rules[round % rules.len()], &mut |_, canonical| {
+                next.insert(self.states.get(canonical));
+            });
+            if result.is_err() || next.contains(&None) {
+                return Ok(true);
+            }
+            stack.push((state, true));
+            stack.extend(next.into_iter().flatten().map(|state| (state, false)));
+        }
+        Ok(false)
     }
 
     /// The states from the first to `state`.

@@ -76,11 +76,13 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
     let (mut report, mut coverage, mut incomplete) = (InductionReport::default(), Coverage::default(), None);
+    let mut any_inputs = false;
     for n in options.n.clone().unwrap_or(2..=4) {
         let mut sum = InductionFigures { n, ..Default::default() };
         let result = tasks(machine, &facts, &options, n, monitor.signals).and_then(|tasks| {
             let (results, error) = run(machine, &text, &facts, &tasks, options.threads, monitor);
-            for Searched { figures, violations, examined } in results {
+            for Searched { figures, violations, examined, has_inputs } in results {
+                any_inputs |= has_inputs;
                 sum.states += figures.states;
                 sum.successors = sum.successors.saturating_add(figures.successors);
                 sum.assignments = sum.assignments.saturating_add(figures.assignments);
@@ -113,6 +115,7 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
         report.notes.push("stages of progress are checked from reachable states only (see `check` without --induction)".into());
     }
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
+    coverage.doubt_all(a, |_| !any_inputs && incomplete.is_none(), Reason::NoInputs);
     // Each function is inductive relative to all invariants, so one violation undermines the others.
     coverage.doubt_all(a, |_| !report.violations.is_empty(), Reason::Invariants);
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property == name);

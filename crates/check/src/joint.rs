@@ -126,6 +126,12 @@ impl Stepper<'_> {
             emit(next, sorted);
             return Ok(Covered { assignments: 1, products: 1 });
         }
+        if self.set.facts.ready_may_panic >> (s.round % self.rounds) & 1 == 1 {
+            // A node calls `ready` while messages arrive, so also on mailboxes that the predicates exclude.
+            for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
+                self.blocking(p, s, self.now(row[p.index()])).map_err(at(p))?;
+            }
+        }
         if rule.rule.is_local() && !with_kernel {
             let (seats, covered) = self.seats(s, row, rule, &view)?;
             if covered.products > MAX_SUCCESSORS as u128 && count_multisets(&seats) > MAX_SUCCESSORS as u128 {

@@ -19,6 +19,7 @@ use crate::requirement::{Coverage, Reason};
 use crate::step::Stepper;
 use cycle::recurring;
 use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::typed::Constructor;
 use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
@@ -133,11 +134,20 @@ impl Liveness {
         if reach.ladder {
             live.ladder(stepper, judge, phases, explored, &boundary, reach.rounds)?;
         }
-        live.leads_to(stepper, judge, phases, explored, &boundary, &terminations, reach)?;
+        // Each termination has to be reached, but not all in the same state.
+        let (mut bound, mut blocked) = (0, [0; 2]);
+        for spec in &terminations {
+            (live.bound, live.blocked) = (0, [0; 2]);
+            live.leads_to(stepper, judge, phases, explored, &boundary, &[*spec], reach)?;
+            (bound, blocked) = (bound.max(live.bound), [0, 1].map(|k| blocked[k].max(live.blocked[k])));
+        }
+        (live.bound, live.blocked) = (bound, blocked);
         let laddered = reach.ladder && has_ladder(a);
         if !laddered && !stepper.set.facts.uses_round {
             live.goes_round(stepper, judge, phases, explored, &boundary, &terminations)?;
         }
+        let is_blocked = live.failures.iter().any(|failure| matches!(failure.what, Failed::Blocked(_)));
+        live.coverage.doubt_all(a, |kind| is_blocked && matches!(kind, SpecKind::Progress { .. }), Reason::Blocked);
         // If there was no stage to reach and no process to wait for, no good phase was run.
         for (stage, rules) in phases.good.iter().enumerate() {
             for row in boundary.iter().map(|state| explored.states.row(*state)) {
@@ -245,6 +255,18 @@ impl Liveness {
                 layers.push(advance(stepper, &layers[k - 1].rows, &explored.firsts, &rules[k - 1])?);
             }
             let rows = &layers[k].rows;
+            // With a `#[termination]`, `leads_to` evaluates `ready`.
+            if stage.is_some() && k < rules.len() && !a.specs.iter().any(|spec| spec.kind == SpecKind::Termination) {
+                for row in (0..rows.len()).map(|row| rows.row(row)) {
+                    let reason = match stepper.waiting(row, &explored.firsts, &rules[k]) {
+                        Ok(Some(_)) if !halted::passed_on(stepper, row)? => Reason::Blocked,
+                        Ok(_) => continue,
+                        Err(trouble) => Halt::unless_stuck(trouble).map(|_| Reason::Ready)?,
+                    };
+                    self.coverage.doubt_all(a, |kind| matches!(kind, SpecKind::Progress { .. }), reason);
+                    break;
+                }
+            }
             let due = if k == rules.len() { end.to_vec() } else { stage.map_or(vec![], |stage| waypoints(a, phases.stages[stage], k)) };
             if let (Some(stage), true) = (stage, rows.len() > 0) {
                 self.coverage.examined.extend(&due);
@@ -327,6 +349,10 @@ impl Liveness {
                 let following = stepper.set.n as u32 - stepper.set.fault.byzantine.count_ones();
                 let nobody_halted = active.count_ones() == following;
                 self.blocked[usize::from(nobody_halted)] += 1;
+                // If `ready` enforces the predicates, a node reaches this state and waits there for ever.
+                let k = stepper.round(&row) % stepper.rounds;
+                let waits = stepper.set.text.program().is_ok_and(|p| p.typed().constructs(&p.typed().rounds[k].ready, Constructor::Block));
+                terminations.iter().filter(|_| nobody_halted && waits).for_each(|spec| self.coverage.doubt(*spec, Reason::RunsEnd));
                 if !nobody_halted && !halted::passed_on(stepper, &row)? {
                     untold.push((*dead, true));
                 }
@@ -445,8 +471,9 @@ fn advance(stepper: &mut Stepper<'_>, rows: &States, firsts: &[u32], rule: &Numb
 /// Calls `emit` with the rows one round after `row`; a row may come more than once.
 fn after(stepper: &mut Stepper<'_>, row: &[u32], firsts: &[u32], rule: &Numbered, emit: &mut dyn FnMut(&[u32])) -> Result<(), Halt> {
     if let Err(trouble) = stepper.successors(row, firsts, rule, &mut |_, canonical| emit(canonical)) {
-        // A stuck step is found, and reported, by the exploration.
-        Halt::unless_stuck(trouble)?;
+        Halt::poll(stepper)?;
+        // The exploration found no stuck step, but it evaluates neither `#[liveness]` predicates nor rounds after the explored ones.
+        return Err(Halt::Function("a round of the liveness check", Halt::unless_stuck(trouble)?.why));
     }
     Halt::poll(stepper)
 }

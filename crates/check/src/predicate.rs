@@ -5,12 +5,13 @@
 //! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
 use crate::inline::{conjuncts, fresh, inlined, quantified};
+use crate::text::may_panic;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Op, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Stuck, Subject};
 use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Variable};
+use heardof_core::typed::{Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Typed, Variable};
 use heardof_core::{Pid, Program, Set};
 
 /// What restricts the adversary in a round.
@@ -79,7 +80,7 @@ impl Rule {
             };
             rule.coins |= body.effects().contains(Effects::COIN);
             rule.written.push(make(&[], &body));
-            conjuncts(&body).into_iter().for_each(|part| rule.add(part, &make));
+            independent_conjuncts(program.typed(), &body).into_iter().for_each(|part| rule.add(program.typed(), part, &make));
         }
         rule.pairs_read_state = rule.two.iter().any(|part| part.reads_state);
         Ok(rule)
@@ -95,14 +96,14 @@ impl Rule {
         self.two.is_empty() && !self.uniform && self.kernel.is_empty() && self.whole.is_empty()
     }
 
-    fn add(&mut self, part: &Expr, make: &dyn Fn(&[Variable], &Expr) -> Part) {
+    fn add(&mut self, typed: &Typed, part: &Expr, make: &dyn Fn(&[Variable], &Expr) -> Part) {
         let local = |op| quantified(&on_variable(part, op)?[1]).filter(|(vars, body)| reads_only(body, vars));
         if reads_only(part, &[]) {
             self.one.push(make(&[], part));
         } else if on_variable(part, HeardOfOp::Uniform).is_some() {
             self.uniform = true;
         } else if let Some((vars, body)) = local(HeardOfOp::Forall) {
-            self.one.extend(conjuncts(body).into_iter().map(|conjunct| make(&vars, conjunct)));
+            self.one.extend(independent_conjuncts(typed, body).into_iter().map(|conjunct| make(&vars, conjunct)));
         } else if let Some((vars, body)) = local(HeardOfOp::ForallPairs) {
             self.two.push(make(&vars, body));
         } else if is_in_kernel(part) || bounds_min_len(part) {
@@ -225,6 +226,18 @@ pub fn of_round<'a>(specs: &'a [Spec], round: &'a str, good_for: Option<usize>) 
 /// A set of process ids as a bit mask.
 pub fn set_of(mask: u64) -> Set<Pid> {
     (0..64).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
+}
+
+/// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if an earlier conjunct may guard a later one against a panic.
+fn independent_conjuncts<'e>(typed: &Typed, e: &'e Expr) -> Vec<&'e Expr> {
+    let panics = |e: &Expr| match e.node {
+        Node::Call(callee, _) => typed.reachable([typed.function(callee)]).into_iter().any(|body| body.any(&may_panic)),
+        _ => may_panic(e),
+    };
+    // `ho.n() - ho.parameters().f` has the same result for all heard-of sets and states.
+    let varies = |e: &Expr| reads_choices(e) || e.variable().is_some() && e.ty != Ty::HeardOf;
+    let parts = conjuncts(e);
+    if parts[1..].iter().any(|part| part.any(&|e| panics(e) && e.any(&varies))) { vec![e] } else { parts }
 }
 
 /// The arguments of `e`, if it calls `op` on the predicate's parameter.

@@ -108,6 +108,8 @@ pub enum Reason {
     SafetyOnly,
     /// The function was never due.
     NeverEvaluated,
+    /// No inputs satisfy the `#[initial]` constraints, so the induction has no base case.
+    NoInputs,
     /// A violation ended the search.
     OtherViolation,
     /// Induction assumed invariants that are not inductive or do not suffice.
@@ -120,8 +122,12 @@ pub enum Reason {
     NoGoodPhase,
     /// The state space is infinite or too large, and the explored phases do not decide termination.
     Bounded,
+    /// `ready` blocks a good round, so the stage need not be reached.
+    Blocked,
     /// `ready` has no result in a good round.
     Ready,
+    /// The `#[safety]` predicates end every run of some initial configuration, or exclude every round from a state in which `ready` waits.
+    RunsEnd,
 }
 
 impl Reason {
@@ -140,12 +146,15 @@ impl fmt::Display for Reason {
             Reason::NoLivenessPredicate => "no `#[liveness]` predicate defines a good phase; add one, or pass --no-liveness",
             Reason::SafetyOnly => "the specification has no `#[liveness]` predicate, so only safety was checked",
             Reason::NeverEvaluated => "it applies to no explored state or step",
+            Reason::NoInputs => "no inputs satisfy the `#[initial]` constraints",
             Reason::OtherViolation => "a violation ended the search",
             Reason::Invariants => "the induction has a violation",
             Reason::Incomplete => "a limit ended the search",
+            Reason::Blocked => "`ready` blocks a process in a good round",
             Reason::Stages => "a stage of progress is violated or unknown",
             Reason::NoGoodPhase => "no explored state admits the good phase of some stage; check the predicates, or raise --phases",
             Reason::Bounded => "the explored phases do not decide it; state `#[progress]` stages, or raise --phases",
+            Reason::RunsEnd => "runs end in a state in which the `#[safety]` predicates admit no round",
             Reason::Ready => "`ready` is native or has no result in a good round",
         })
     }

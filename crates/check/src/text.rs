@@ -37,6 +37,8 @@ pub struct Facts {
     names_parameters: bool,
     /// A process may look at what the application asks for.
     pub asks: bool,
+    /// The rounds of the phase whose `ready` has an operation that can panic, as a mask.
+    pub ready_may_panic: u64,
 }
 
 /// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or `#[resilience]` is left out, because its
@@ -74,6 +76,10 @@ impl Facts {
         facts.first_as_set = facts.split && !specs.iter().flatten().any(counts_first_states);
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
+        for (k, round) in typed.rounds.iter().enumerate() {
+            let ready = round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
+            facts.ready_may_panic |= u64::from(typed.reachable(ready).into_iter().any(|body| body.any(&may_panic))) << k;
+        }
         facts
     }
 
@@ -91,6 +97,7 @@ impl Facts {
             uses_id: effects.contains(Effects::OWN_ID),
             names_parameters: effects.contains(Effects::PARAMETERS),
             asks: effects.contains(Effects::REQUEST),
+            ready_may_panic: 0,
         }
     }
 
@@ -131,6 +138,18 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
             named(v, f);
         }),
         _ => {}
+    }
+}
+
+/// Whether the node itself can panic. Sums and products in `usize` overflow only with a very large literal.
+pub fn may_panic(e: &Expr) -> bool {
+    match &e.node {
+        Node::Op(Op::Sub | Op::Div | Op::Rem, ..) | Node::Match(..) => true,
+        Node::Op(Op::Add | Op::Mul, ..) => e.ty != Ty::Nat,
+        Node::Nat(literal) => *literal > u64::from(u32::MAX),
+        // A rank, or the size of a ring.
+        Node::Builtin(_, args) => args.iter().any(|arg| arg.ty == Ty::Nat),
+        _ => false,
     }
 }
 

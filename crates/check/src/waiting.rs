@@ -1,16 +1,13 @@
 //! Whether `ready` lets the processes finish a round.
 //!
 //! No process may block on a heard-of set that the predicates of a good round admit, whatever the requests and the forged messages are.
-//! An algorithm with a `#[safety]` predicate waits in order to enforce it, and may wait for more than the predicate needs. There it
-//! suffices that one admitted assignment lets all processes leave.
 //!
-//! Example: UniformVoting enforces no-split by waiting for a majority. It blocks on the uniform assignment {p0}, which a good round
-//! admits, but it finishes the round when all processes hear each other. A `ready` that waits for more than n messages finishes no round.
+//! Example: UniformVoting enforces no-split by waiting for a majority. It blocks on the uniform assignment {p0}, which satisfies no-split,
+//! so its `#[liveness]` predicates also have to demand a majority.
 
 use crate::joint::{Numbered, Trouble};
 use crate::step::{Choice, STUCK, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
-use heardof_core::ir::SpecKind;
 use heardof_core::typed::Effects;
 use std::rc::Rc;
 
@@ -68,14 +65,12 @@ impl Stepper<'_> {
         if !self.admits_silence(s, rule, &view)? {
             return Ok(None);
         }
-        // The first process that blocks in some admitted assignment, and whether some admitted assignment blocks no process.
-        let (mut first, mut can_end) = (None, false);
-        self.related(s, row, &active, &marked, rule, &view, &mut |outcomes, _| match active.iter().position(|p| outcomes[*p] == STUCK) {
-            Some(k) => first = Some(first.map_or(k, |first: usize| first.min(k))),
-            None => can_end = true,
+        // The first process that blocks in some admitted assignment.
+        let mut first: Option<usize> = None;
+        self.related(s, row, &active, &marked, rule, &view, &mut |outcomes, _| {
+            first = first.into_iter().chain(active.iter().position(|p| outcomes[*p] == STUCK)).min();
         })?;
-        let enforces = self.set.machine.algorithm().specs.iter().any(|spec| spec.kind == SpecKind::Safety);
-        Ok(first.filter(|_| !(enforces && can_end)).map(|k| {
+        Ok(first.map(|k| {
             let masks = marked[k].iter().filter(|choice| choice.outcomes == [STUCK]).map(|choice| choice.mask);
             Waiting { process: Pid::new(active[k]), heard: masks.max_by_key(|mask| mask.count_ones()).unwrap_or(0) }
         }))

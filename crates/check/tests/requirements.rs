@@ -112,12 +112,12 @@ fn a_ready_that_blocks_in_a_good_round_defeats_termination() {
         (waits("mailbox.len() == ctx.n()"), &[majority, ENDS], Status::Violated),
         (waits("ctx.coin()"), &[GOOD, ENDS], Status::Violated),
         (waits("2 * mailbox.len() > ctx.n()"), &[kernel, ENDS], Status::Holds),
-        // Waiting for a majority enforces no-split.
-        (waits("2 * mailbox.len() > ctx.n()"), &[no_split, uniform, ENDS], Status::Holds),
+        // Waiting for a majority enforces no-split, but a good round need not have a majority.
+        (waits("2 * mailbox.len() > ctx.n()"), &[no_split, uniform, ENDS], Status::Violated),
         (waits("mailbox.any(|m| !*m)"), &[no_split, uniform, ENDS], Status::Violated),
         ("Progress::Sync(ctx.n())".into(), &[majority, ENDS], Status::Violated),
         ("Progress::Sync(2)".into(), &[majority, ENDS], Status::Holds),
-        (waits("mailbox.len() - 4 > 0"), &[GOOD, ENDS], Status::Unknown(Reason::Ready)),
+        (waits("mailbox.len() - 4 > 0"), &[GOOD, ENDS], Status::Unknown(Reason::OtherViolation)),
     ];
     for (ready, specs, expected) in table {
         let assessment = Sketch { update: "p.done = true;", ready: &ready, specs, ..BASE }.assess(&with(3));

@@ -5,7 +5,7 @@
 
 use crate::attributes::is_derived;
 use crate::items::Content;
-use crate::names::{everything, item_of, last, name_of};
+use crate::names::{bare, everything, item_of, last, name_of, path_of};
 use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
@@ -91,10 +91,22 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             return;
         }
         let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
-        let is_with_itself = arguments(path).first().is_none_or(|other| last(other) == "Self" || item_of(world, module, other) == value);
+        // A type parameter, a projection or a generic alias may be the type itself, or a reference to it.
+        let is_parameter = |ty: &Type| item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(ty));
+        let is_other_type = |ty: &Type| match (item_of(world, module, ty), path_of(ty)) {
+            _ if is_parameter(ty) => false,
+            (Some(id), _) => Some(id) != value,
+            (None, Some(path)) => world.built_in_name(module, path).is_some(),
+            (None, None) => !matches!(bare(ty), Type::Path(_) | Type::Macro(_)),
+        };
+        let is_with_itself = arguments(path).first().is_none_or(|other| !is_other_type(other));
         if value.is_some() && is_with_itself && (is_derived(&name) || name == "Value" || name == "State") {
             let message = format!("`{name}` is implemented twice for `{}`: its derive has it", last(&item.self_ty));
             return world.report(module, path, message, "delete this `impl`, and write a `#[pure] fn` for what it does");
+        }
+        if value.is_some() && name == "Drop" {
+            let help = "delete this `impl`: the tools run no code when a value is dropped";
+            return world.report(module, path, "`Drop` for a value is outside the subset", help);
         }
         if name == "Deref" {
             let help = "delete this `impl`, and name the field: the tools treat `*x` as `x`";

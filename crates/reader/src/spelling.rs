@@ -6,7 +6,7 @@
 use crate::ascriptions;
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, name_of};
+use crate::names::{everything, last, name_of, path_of};
 use crate::paths::{last_name, owner};
 use crate::types::{Scope, arguments};
 use crate::view::Definition;
@@ -17,7 +17,7 @@ use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
 use heardof_syntax::mentions::{Constructor, Mentions};
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::{FnArg, Path, Type};
+use syn::{FnArg, Path, Signature, Type};
 
 const RENAMED: &str = "write the name that it is declared with: the tools know it by that name";
 
@@ -56,6 +56,11 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
         let is_built_in = INTEGERS.iter().chain(&CONTAINERS).chain(&["bool", "String", "Pid", "Phase"]).any(|known| *known == name);
         if is_built_in && world.built_in_name(module, path).as_ref() != Some(&name) {
             world.report(module, path, format!("`{name}` is not the built-in type here"), "give yours another name, or delete this type");
+        }
+    }
+    for suffix in &mentions.suffixes {
+        if world.built_in_name(module, &suffix.clone().into()).is_none_or(|name| *suffix != name) {
+            world.report(module, suffix, format!("`{suffix}` is not the built-in type here"), "give yours another name");
         }
     }
     for (path, position) in &mentions.mutable_arguments {
@@ -236,6 +241,10 @@ fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
             Content::Spec(spec) => (&spec.item, Some(&*spec.item.self_ty)),
             Content::Methods(methods) => (&methods.item, Some(&*methods.item.self_ty)),
             Content::Round(round) => (&round.item, arguments(&round.path).first().copied()),
+            Content::Helper(helper) => {
+                type_parameters_of_helper(definition, algorithm, id, &helper.item.sig);
+                continue;
+            }
             _ => continue,
         };
         let Some(view) = state.and_then(|state| definition.view(id.0, &item.generics, state, true)) else { continue };
@@ -245,6 +254,25 @@ fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
                 let help = "give the type parameters the names that they have in `impl Process`";
                 world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
             }
+        }
+    }
+}
+
+/// The same for a helper that takes a system, whose state shows what the helper's type parameters are.
+fn type_parameters_of_helper(definition: &Definition<'_, '_>, algorithm: &Algorithm, id: Id, sig: &Signature) {
+    let system = sig.inputs.iter().find_map(|input| match input {
+        FnArg::Typed(typed) => path_of(&typed.ty).filter(|path| last_name(path) == "System"),
+        FnArg::Receiver(_) => None,
+    });
+    let Some(state) = system.and_then(|system| path_of(arguments(system).first().copied()?)) else { return };
+    let written: Vec<String> = arguments(state).into_iter().map(last).collect();
+    let entry = definition.world.entry(id);
+    for path in entry.mentions.closure_types.iter().filter(|path| is_parameter(&entry.mentions, path)) {
+        let Some((name, _, sort)) = algorithm.generics.iter().find(|(name, ..)| path.is_ident(name)) else { continue };
+        // A helper that is generic in the whole state has no arguments to compare.
+        if !written.is_empty() && !written.iter().zip(&definition.args).any(|(argument, given)| argument == name && given == sort) {
+            let help = "give the type parameters the names that they have in `impl Process`";
+            definition.world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
         }
     }
 }

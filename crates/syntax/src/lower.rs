@@ -154,6 +154,8 @@ enum Variable {
     Place,
     /// A parameter of type `&mut`: a place, whose name alone is a reference to it.
     Reference,
+    /// Bound by taking a `&mut` parameter apart: a mutable reference, through which the subset only reads.
+    Part,
     /// Bound by something outside the subset: reported there, so nothing more is said of it.
     Unknown,
 }

@@ -32,6 +32,8 @@ pub struct Mentions {
     pub types: Vec<Path>,
     /// Those of `types` that are on a closure parameter, where the IR keeps their spelling.
     pub closure_types: Vec<Path>,
+    /// The suffixes of integer literals, which the text spells like written types.
+    pub suffixes: Vec<Ident>,
     /// The type parameters of the item and of its functions.
     pub type_parameters: Vec<String>,
     /// The methods that are called, with the number of arguments after the receiver.
@@ -207,6 +209,12 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             _ => {}
         }
         visit::visit_pat(self, pattern);
+    }
+
+    fn visit_lit_int(&mut self, literal: &'ast syn::LitInt) {
+        if INTEGERS.contains(&literal.suffix()) {
+            self.found.suffixes.push(Ident::new(literal.suffix(), literal.span()));
+        }
     }
 
     fn visit_member(&mut self, member: &'ast syn::Member) {

@@ -41,6 +41,8 @@ pub(super) struct Searched {
     pub(super) violations: Vec<Violation>,
     /// The specification functions that were evaluated as goals.
     pub(super) examined: Vec<usize>,
+    /// The task found inputs that satisfy the `#[initial]` constraints.
+    pub(super) has_inputs: bool,
 }
 
 /// Fails if a signal is set.
@@ -128,14 +130,12 @@ pub(super) fn search(
     search.local_states(task)?;
     let mut row = vec![0; search.stepper.width()];
     row[task.n] = round as u32;
-    if task.k == 0 && task.phase == 0 {
-        search.initial(task)?;
-    }
+    let has_inputs = task.k == 0 && task.phase == 0 && search.initial(task)?;
     search.place(0, 0, &mut row)?;
     let of_states = search.properties.iter().filter(|_| search.figures.states > 0);
     let of_steps = search.steps.iter().chain(&search.next).filter(|_| search.figures.successors > 0);
     let examined = of_states.chain(of_steps).copied().collect();
-    Ok(Searched { figures: search.figures, violations: search.violations, examined })
+    Ok(Searched { figures: search.figures, violations: search.violations, examined, has_inputs })
 }
 
 /// The coordinator of phase 0 as a mask, if its initial states are enumerated with it and differ from those of the other processes. It
@@ -415,8 +415,9 @@ impl Search<'_, '_> {
         Ok(true)
     }
 
-    /// The first states satisfy the invariants due before the first round.
-    fn initial(&mut self, task: &Task) -> Result<(), CheckError> {
+    /// The first states satisfy the invariants due before the first round. Returns whether there is a first state.
+    fn initial(&mut self, task: &Task) -> Result<bool, CheckError> {
+        let mut has_inputs = false;
         let n = task.n;
         let bounds = Bounds { n, values: task.values, phases: task.phases, nat: n };
         for inputs in Inputs::new(&self.a.input, &bounds, self.apart, task.fault.byzantine)?.iter() {
@@ -442,10 +443,11 @@ impl Search<'_, '_> {
                     self.report(&row, None, name.clone(), format!("`{name}` does not hold at the start"))?;
                 }
             }
+            has_inputs |= admitted;
             self.firsts = kept;
             self.judge.begin(self.stepper.set.facts, &self.firsts, task.fault.byzantine);
         }
-        Ok(())
+        Ok(has_inputs)
     }
 
     fn report(&mut self, row: &[u32], new: Option<&[u32]>, property: String, explanation: String) -> Result<(), CheckError> {

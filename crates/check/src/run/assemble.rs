@@ -26,6 +26,8 @@ pub(super) fn assemble(
         let good_phases = row.figures.good_phases.filter(|_| !row.coverage.has(Reason::Bounded));
         report.figures.push(Figures { good_phases, ..row.figures.clone() });
         unsaid.extend(never_admitted(a, row).map(|(names, why)| (&row.figures, names, why)));
+        // A size at which some round is never admitted is reported below.
+        coverage.doubt_all(a, |_| row.runs_end && never_admitted(a, row).is_none(), Reason::RunsEnd);
         let Some(admitted) = &row.good_stages else { continue };
         let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
         if admitted.is_empty() && has_predicate && sees_all_phases {

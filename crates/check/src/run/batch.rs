@@ -46,6 +46,8 @@ pub(super) struct Outcome {
     pub(super) due: u64,
     /// The rounds of the phase that are admitted in some state, as a mask.
     pub(super) admitted: u64,
+    /// The predicates end every run of some initial configuration.
+    pub(super) runs_end: bool,
     pub(super) violations: Vec<Violation>,
     pub(super) coverage: Coverage,
     /// The folded system was too large.
@@ -75,7 +77,8 @@ impl Outcome {
             blocked: 0,
             dead_ends: 0,
         };
-        Outcome { figures, good_stages: None, due: 0, admitted: 0, violations: vec![], coverage: Coverage::default(), unfoldable: false }
+        let coverage = Coverage::default();
+        Outcome { figures, good_stages: None, due: 0, admitted: 0, runs_end: false, violations: vec![], coverage, unfoldable: false }
     }
 
     fn add(&mut self, other: Outcome) {
@@ -94,6 +97,7 @@ impl Outcome {
         }
         self.due |= other.due;
         self.admitted |= other.admitted;
+        self.runs_end |= other.runs_end;
         self.unfoldable |= other.unfoldable;
         self.coverage.merge(&other.coverage);
         if !other.violations.is_empty() {
@@ -188,6 +192,7 @@ impl Batch<'_> {
             ..outcome.figures
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
+        outcome.runs_end = !explored.has_lasting_run(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !explored.found.is_empty() {
             // Liveness is not checked here, and the states after a stuck step are missing.

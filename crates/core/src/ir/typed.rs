@@ -4,7 +4,7 @@
 //! tree in which
 //!
 //! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a [`Constructor`];
-//! * each variable has a unique id, so no analysis deals with shadowing, and `let t = s` of a system, context, mailbox or heard-of
+//! * each variable has a unique id, so no analysis deals with shadowing; parameters are constant, but for the state in `update`; and `let t = s` of a system, context, mailbox or heard-of
 //!   sets is replaced by `s`;
 //! * each expression has its type and its [`Effects`], which include those of the functions that it calls.
 //!
@@ -144,6 +144,17 @@ impl Typed {
     /// Whether the source of these functions, or of their callees, builds a value with `constructor`.
     pub fn constructs<'a>(&'a self, roots: impl IntoIterator<Item = &'a Function>, constructor: Constructor) -> bool {
         self.reachable(roots).into_iter().any(|body| body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor)))
+    }
+
+    /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state.
+    pub fn outputs_decide_termination(&self) -> bool {
+        let is_output = |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
+        let is_other_field = |e: &Expr| match &e.node {
+            Node::Field(of, member) => !is_output(&member.name) && self.sort(&of.ty).as_ref() == Some(&self.source.state),
+            _ => false,
+        };
+        let terminations = self.specs.iter().filter(|spec| spec.kind == SpecKind::Termination).map(|spec| &spec.function);
+        !self.reachable(terminations).into_iter().any(|body| body.any(&is_other_field))
     }
 
     /// Whether `ready` can return `Block` in every round.

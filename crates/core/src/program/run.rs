@@ -58,6 +58,9 @@ impl<'a> Sight<'a> {
     }
 }
 
+/// The most bodies of quantifiers that one call evaluates. Time limits are polled only between calls.
+const MAX_INSTANCES: u32 = 1 << 24;
+
 /// A step that is being taken.
 pub(super) struct Frame<'a> {
     program: &'a Program,
@@ -67,6 +70,8 @@ pub(super) struct Frame<'a> {
     /// Where the variables of the running function begin, and its registers.
     base: usize,
     registers: usize,
+    /// The bodies of quantifiers evaluated so far.
+    instances: u32,
 }
 
 impl<'a> Frame<'a> {
@@ -79,7 +84,7 @@ impl<'a> Frame<'a> {
     /// The same for code that was compiled apart from the program, with helpers of its own.
     #[inline]
     pub(super) fn run_with<T>(program: &'a Program, helpers: &'a [Routine], sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
-        let mut frame = Frame { program, helpers, sight, memory: MEMORY.take().unwrap_or_default(), base: 0, registers: 0 };
+        let mut frame = Frame { program, helpers, sight, memory: MEMORY.take().unwrap_or_default(), base: 0, registers: 0, instances: 0 };
         let result = step(&mut frame);
         let mut memory = frame.memory;
         memory.stack.clear();
@@ -115,6 +120,13 @@ impl<'a> Frame<'a> {
                 _ => wrong("not a condition"),
             }),
         }
+    }
+
+    /// Counts one evaluation of a quantifier's body.
+    #[inline]
+    fn count_instance(&mut self) -> Step<()> {
+        self.instances += 1;
+        if self.instances > MAX_INSTANCES { wrong("its quantifiers have more than 2^24 instances; nest fewer of them") } else { Ok(()) }
     }
 
     /// The first variable, as the function has left it.

@@ -5,9 +5,8 @@
 //! invariants, the progress known before the round, and the predicates of the good round. It demands nothing once the algorithm has
 //! terminated, or a halted process forwards its outputs.
 //!
-//! Where `ready` enforces `#[safety]` predicates, it usually waits for more than they state: a majority, for "any two heard-of sets
-//! intersect". Such an algorithm relies on the network to deliver the messages that it waits for, in bad rounds too. The condition then
-//! assumes that correct running processes hear each other, and demands that this is enough.
+//! A predicate that `ready` enforces holds because the round ends, so it cannot be the reason why the round ends. For such an algorithm
+//! `liveness/STAGE/ROUND/delivered` demands the same without the `#[safety]` predicates, if correct running processes hear each other.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -19,6 +18,7 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
+use heardof_core::typed::Effects;
 
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
@@ -36,23 +36,23 @@ impl Assembly<'_> {
             if leaves.as_ref().is_ok_and(|leaves| is_true(&self.world.terms, *leaves)) {
                 continue;
             }
-            let mut goal = leaves.and_then(|leaves| self.unless_finished(leaves));
-            let delivered = match enforces.then(|| self.all_delivered()).transpose() {
-                Ok(delivered) => delivered,
-                Err(trouble) => {
-                    goal = Err(trouble);
-                    None
-                }
-            };
+            let goal = leaves.and_then(|leaves| self.unless_finished(leaves));
+            let delivered = enforces.then(|| self.all_delivered());
             for &stage in &stages {
                 let mut draft = self.before(k);
                 let reached = if k == 0 { self.at_end(stage - 1) } else { self.waypoints(stage, k) };
                 self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
-                self.assume_specs(&mut draft, Origin::Safety, &safety, Place::HERE);
                 self.assume_specs(&mut draft, Origin::Liveness, &self.good(stage, k), Place::HERE);
-                if let Some(delivered) = delivered {
-                    draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                if let Some(delivered) = delivered.clone() {
+                    let mut draft = draft.clone();
+                    let goal = delivered.and_then(|delivered| {
+                        draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                        goal.clone()
+                    });
+                    let name = format!("liveness/{stage}/{}/delivered", round.name);
+                    self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal, "ready");
                 }
+                self.assume_specs(&mut draft, Origin::Safety, &safety, Place::HERE);
                 let name = format!("liveness/{stage}/{}/ready", round.name);
                 self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal.clone(), "ready");
             }
@@ -80,6 +80,24 @@ impl Assembly<'_> {
         let any = self.world.terms.or(cases);
         // The invariants and progress predicates among the hypotheses may share bound variables with the termination predicates.
         Ok(self.world.terms.renamed(any))
+    }
+
+    /// The conditions `admits/PREDICATE/ROUND`. A `#[safety]` predicate that reads the state or the time, and none of the adversary's choices,
+    /// ends every run where it fails, and then anything would be proved of the later rounds. So it has to hold.
+    pub(super) fn runs_continue(&mut self) {
+        let algorithm = self.algorithm;
+        let changing = Effects::STATE | Effects::OCCURRING_VALUES | Effects::ROUND | Effects::PHASE;
+        for spec in self.of_kind(|kind| *kind == SpecKind::Safety) {
+            let effects = algorithm.specs[spec].function.effects();
+            if !effects.intersects(changing) || effects.intersects(Effects::HEARD_BY_ONE | Effects::HEARD_BY_ALL) {
+                continue;
+            }
+            for (k, round) in algorithm.rounds.iter().enumerate() {
+                let (name, draft) = (self.name(spec), self.before(k));
+                let goal = self.spec(spec, When::At(Place::HERE));
+                self.prove(Subject::Spec(spec), &format!("admits/{name}/{}", round.name), ConditionKind::Liveness, &draft, goal, name);
+            }
+        }
     }
 
     /// Every correct process that has not halted hears every other one. Byzantine processes may stay silent.

@@ -130,7 +130,8 @@ impl Assembly<'_> {
                 None => return Ok(None),
             }
         }
-        Ok((algorithm.transferable && !there.is_empty()).then(|| self.world.terms.and(there)))
+        let helps = algorithm.transferable && self.algorithm.outputs_decide_termination();
+        Ok((helps && !there.is_empty()).then(|| self.world.terms.and(there)))
     }
 }
 

@@ -58,7 +58,7 @@ impl Lower<'_> {
                 }
                 _ => value,
             };
-            [value, lower.pattern(&local.pat)]
+            [value, lower.pattern_of(&local.pat, &init.expr)]
         });
         list("let", local.let_token.span, [pattern, value])
     }
@@ -105,7 +105,9 @@ impl Lower<'_> {
             Expr::Index(_) => Err(reject::place("an assignment to an element is outside the subset")),
             e => match self.root(e) {
                 None => Err(reject::place("this expression cannot be assigned to")),
-                Some((name, Variable::Value, _)) => Err(reject::place(format!("`{name}` may be a reference to something else"))),
+                Some((name, Variable::Value | Variable::Part, _)) => {
+                    Err(reject::place(format!("`{name}` may be a reference to something else")))
+                }
                 Some((name, Variable::Unknown, _)) => Ok(name),
                 Some((name, _, k)) if k < self.floor => {
                     let message = format!("`{name}` changes inside an expression");

@@ -133,7 +133,7 @@ impl Lower<'_> {
 
     /// Reports `e` if it is the name of a `&mut` parameter.
     pub(super) fn refuse_mutable_reference(&mut self, e: &Expr) {
-        if let Some((name, Variable::Reference, _)) = self.root(strip(e)) {
+        if let Some((name, Variable::Reference | Variable::Part, _)) = self.root(strip(e)) {
             let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
             self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
         }
@@ -210,7 +210,7 @@ impl Lower<'_> {
             }
             Expr::Let(e) => {
                 let value = self.scrutinee(&e.expr, [&*e.pat].into_iter(), e.let_token.span);
-                let pattern = self.pattern(&e.pat);
+                let pattern = self.pattern_of(&e.pat, &e.expr);
                 list("letc", e.let_token.span, [pattern, value])
             }
             other => self.value(other),
@@ -219,7 +219,7 @@ impl Lower<'_> {
 
     fn matching(&mut self, e: &ExprMatch) -> String {
         let mut parts = vec![self.scrutinee(&e.expr, e.arms.iter().map(unguarded), e.match_token.span)];
-        parts.extend(e.arms.iter().map(|arm| self.scoped(|lower| lower.arm(arm))));
+        parts.extend(e.arms.iter().map(|arm| self.scoped(|lower| lower.arm(arm, &e.expr))));
         list("match", e.match_token.span, parts)
     }
 
@@ -229,13 +229,25 @@ impl Lower<'_> {
         self.matched(patterns, at, value)
     }
 
-    fn arm(&mut self, arm: &Arm) -> String {
+    /// A pattern that `matched` is matched against. The parts of a mutable reference are mutable references.
+    pub(super) fn pattern_of(&mut self, pattern: &Pat, matched: &Expr) -> String {
+        let is_mutable = matches!(strip(matched), Expr::Path(_))
+            && matches!(self.root(strip(matched)), Some((_, Variable::Reference | Variable::Part, _)));
+        let mark = self.scope.len();
+        let text = self.pattern(pattern);
+        for (_, variable) in self.scope[mark..].iter_mut().filter(|(_, variable)| is_mutable && *variable == Variable::Value) {
+            *variable = Variable::Part;
+        }
+        text
+    }
+
+    fn arm(&mut self, arm: &Arm, matched: &Expr) -> String {
         let mut parts = match &arm.pat {
             Pat::Guard(guarded) => {
                 self.guard_runs_once(&guarded.pat, &guarded.guard);
-                vec![self.pattern(&guarded.pat), self.value(&guarded.guard)]
+                vec![self.pattern_of(&guarded.pat, matched), self.value(&guarded.guard)]
             }
-            pattern => vec![self.pattern(pattern)],
+            pattern => vec![self.pattern_of(pattern, matched)],
         };
         parts.push(self.expr(&arm.body));
         plain("arm", parts)

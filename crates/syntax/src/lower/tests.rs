@@ -166,7 +166,7 @@ fn statements() {
         "let Thresholds { t, e: f, .. } = ctx.parameters(); t + f",
         "(block (let (ps Thresholds ((t t) (e f))) (method parameters ctx)) (op + t f))",
     );
-    round("let X { x, .. } = p; x", "(block (let (ps X ((x x))) p) x)");
+    round("let X { x, .. } = p; *x", "(block (let (ps X ((x x))) p) x)");
     round("let a: usize = 1; a", "(block (let a (ascribe \"usize\" 1)) a)");
     round("let a: &(Option<u8>, V, m::Slot<V>) = 1; a", "(block (let a (ascribe \"(Option<u8>, _, m::Slot<_>?)\" 1)) a)");
     round("p.seen.insert(1);", "(method insert (field p seen) 1)");
@@ -199,7 +199,7 @@ fn choices() {
         "match &p.vote { Some(v) if p.ready => broadcast(v.clone()), _ => silent() }",
         "(match (field p vote) (arm (pv Some ((0 v))) (field p ready) (call broadcast v)) (arm _ (call silent)))",
     );
-    round("match p { X { x, .. } => x }", "(match p (arm (ps X ((x x))) x))");
+    round("match p { X { x, .. } => *x }", "(match p (arm (ps X ((x x))) x))");
 }
 
 #[test]
@@ -322,6 +322,7 @@ fn outside_the_subset() {
 fn changes_behind_references_are_refused() {
     let alias = "`p` alone is a mutable reference";
     refused("let q = p;", alias);
+    refused("let X { seen, .. } = p; let mut mine = seen;", "`seen` alone is a mutable reference");
     refused("let mut q = if p.a { p } else { p.b };", alias);
     refused("let q = &mut p.x;", "`&mut` is outside the subset");
     refused("let X { seen, .. } = p; seen.insert(1);", "`seen` may be a reference to something else");

@@ -29,12 +29,18 @@ impl Inference<'_> {
         Some(name)
     }
 
-    /// Refuses arithmetic in a type that only an unknown alias decides. Without arithmetic the width does not matter.
+    /// Refuses arithmetic in, and quantifiers over, a type that only an unknown alias decides. Elsewhere the width does not matter.
     pub(super) fn check_aliases(&mut self) -> Inferred<()> {
-        for demand in self.demands.iter().filter(|demand| demand.is == Demand::Number) {
-            if let Some(name) = self.alias_of(&demand.of) {
+        let calculated = self.demands.iter().filter(|demand| demand.is == Demand::Number).map(|d| (&d.of, &d.function, d.at));
+        let solver = &self.solver;
+        let quantified = self.ranged.iter().flat_map(|(domain, function, at)| {
+            let integers = self.literals.iter().map(|(_, ty, ..)| ty).filter(move |ty| solver.contains(domain, ty));
+            integers.map(move |ty| (ty, function, *at))
+        });
+        for (ty, function, at) in calculated.chain(quantified) {
+            if let Some(name) = self.alias_of(ty) {
                 let message = format!("the integer type behind `{name}` is not visible here; write the type itself, such as `u8`");
-                return Err(SortError { function: demand.function.clone(), at: demand.at, message });
+                return Err(SortError { function: function.clone(), at, message });
             }
         }
         let undecided: Vec<Ty> = self.literals.iter().map(|(_, ty, ..)| ty.clone()).filter(|ty| self.alias_of(ty).is_some()).collect();

@@ -1,7 +1,7 @@
 //! Builds the typed tree from the IR and the result of inference.
 
 use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
-use super::{Function, Owner, Resolution, Round, Spec, Ty, Typed};
+use super::{Effects, Function, Owner, Resolution, Round, Spec, Ty, Typed};
 use crate::Sort;
 use crate::ir::sorts::resolution::{self, Binder};
 use crate::ir::sorts::{SortError, callable};
@@ -12,6 +12,9 @@ type Lowered<T> = Result<T, SortError>;
 
 /// How deep expressions may nest, counted through calls. Every tool recurses over the tree.
 const MAX_DEPTH: usize = 400;
+
+/// How many computed systems or heard-of sets may be operands of an expression and those around it. Each doubles the evaluator's code.
+const MAX_COMPUTED_SUBJECTS: usize = 10;
 
 enum Helper {
     Waiting,
@@ -29,6 +32,9 @@ struct Lowering<'a> {
     variables: BTreeMap<Binder, Variable>,
     /// The variables that are assigned as a whole.
     assigned: BTreeSet<Binder>,
+    /// Those, and the variables of which a part changes.
+    changed: BTreeSet<Binder>,
+    next_id: u32,
     function: &'a str,
     at: Pos,
     depth: usize,
@@ -36,10 +42,15 @@ struct Lowering<'a> {
 }
 
 pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolution<'a>) -> Lowered<Typed> {
-    let mut assigned = BTreeSet::new();
+    let (mut assigned, mut changed) = (BTreeSet::new(), BTreeSet::new());
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
+            let mutates =
+                matches!(e.node, ExprNode::Set(..)) || resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ASSIGNS));
+            if mutates {
+                e.children()[0].walk(&mut |part| changed.extend(resolution.uses.get(&std::ptr::from_ref(part)).copied()));
+            }
             if let ExprNode::Set(place, _) = &e.node {
                 assigned.extend(resolution.uses.get(&std::ptr::from_ref(&**place)).copied());
             }
@@ -57,6 +68,8 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
         callable,
         variables: BTreeMap::new(),
         assigned,
+        changed,
+        next_id: 0,
         function: "",
         at: Pos::default(),
         depth: 0,
@@ -120,11 +133,21 @@ impl<'a> Lowering<'a> {
 
     fn function(&mut self, function: &'a ir::Function) -> Lowered<Function> {
         let outer = std::mem::replace(&mut self.function, &function.name);
-        let params = function.params.iter().map(|name| self.bind(name)).collect();
+        let params: Vec<Variable> = function.params.iter().map(|name| self.bind(name)).collect();
         let body = match &function.body {
-            Ok(body) => Ok(self.expr(body)?),
+            Ok(body) => {
+                // The result of `update` is its first parameter.
+                let is_update = self.source.rounds.iter().any(|round| std::ptr::eq(&round.update, function));
+                Ok(self.body(&params.iter().skip(usize::from(is_update)).collect::<Vec<_>>(), body)?)
+            }
             Err(reason) => Err(reason.clone()),
         };
+        if let Ok(body) = &body
+            && computed_subjects(body, &params) > MAX_COMPUTED_SUBJECTS
+        {
+            let message = format!("more than {MAX_COMPUTED_SUBJECTS} nested uses of a computed system; pass it to a `#[pure] fn`");
+            return Err(self.error(message));
+        }
         self.function = outer;
         Ok(Function { name: function.name.clone(), params, body })
     }
@@ -134,8 +157,34 @@ impl<'a> Lowering<'a> {
         while let Some(first) = self.resolution.alternatives.get(&binder) {
             binder = *first;
         }
-        let id = self.variables.len() as u32;
+        self.next_id += 1;
+        let id = self.next_id;
         self.variables.entry(binder).or_insert_with(|| Variable { id, name: name.into() }).clone()
+    }
+
+    /// The body of a function or closure. Each of `params` that it changes is copied to a new variable first, so the tools can rely
+    /// on parameters being constant.
+    fn body(&mut self, params: &[&Variable], e: &'a ir::Expr) -> Lowered<Expr> {
+        let is_changed_parameter = |binder: &&Binder| self.variables.get(*binder).is_some_and(|variable| params.contains(&variable));
+        let binders: Vec<Binder> = self.changed.iter().filter(is_changed_parameter).copied().collect();
+        let mut originals: Vec<(Variable, Binder)> = binders.into_iter().map(|binder| (self.variables[&binder].clone(), binder)).collect();
+        originals.sort();
+        let mut statements = vec![];
+        for (original, binder) in &originals {
+            self.next_id += 1;
+            let copy = Variable { id: self.next_id, ..original.clone() };
+            self.variables.insert(*binder, copy.clone());
+            let value = Expr::new(Node::Var(original.clone()), self.resolution.binders[binder].clone(), self.at);
+            statements.push(Expr::new(Node::Let(Pattern::Bind(copy), Box::new(value)), Ty::Unit, self.at));
+        }
+        let body = self.expr(e)?;
+        self.variables.extend(originals.into_iter().map(|(original, binder)| (binder, original)));
+        if statements.is_empty() {
+            return Ok(body);
+        }
+        let (ty, at) = (body.ty.clone(), body.at);
+        statements.push(body);
+        Ok(Expr::new(Node::Block(statements), ty, at))
     }
 
     fn expr(&mut self, e: &'a ir::Expr) -> Lowered<Expr> {
@@ -216,8 +265,9 @@ impl<'a> Lowering<'a> {
 
     fn closure(&mut self, closure: &'a ir::Lambda) -> Lowered<Node> {
         let typed = closure.params.iter().zip(self.resolution.parameters(closure));
-        let params = typed.map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone()))).collect::<Lowered<_>>()?;
-        Ok(Node::Lambda(Lambda { params, body: self.boxed(&closure.body)? }))
+        let params: Vec<(Pattern, Ty)> = typed.map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone()))).collect::<Lowered<_>>()?;
+        let body = self.body(&params.iter().flat_map(|(pattern, _)| pattern.variables()).collect::<Vec<_>>(), &closure.body)?;
+        Ok(Node::Lambda(Lambda { params, body: Box::new(body) }))
     }
 
     fn arm(&mut self, arm: &'a ir::Arm) -> Lowered<Arm> {
@@ -306,6 +356,16 @@ impl<'a> Lowering<'a> {
             _ => return Err(self.error(format!("`{path}` is not a variant"))),
         })
     }
+}
+
+/// The most systems and heard-of sets, other than `params`, that are operands along one path down from `e`.
+fn computed_subjects(e: &Expr, params: &[Variable]) -> usize {
+    let is_computed =
+        |operand: &Expr| matches!(operand.ty, Ty::System | Ty::HeardOf) && !operand.variable().is_some_and(|v| params.contains(v));
+    let children = e.children();
+    let has_operands = matches!(e.node, Node::Index(..) | Node::Call(..) | Node::Builtin(..));
+    let own = children.iter().filter(|child| has_operands && is_computed(child)).count();
+    own + children.into_iter().map(|child| computed_subjects(child, params)).max().unwrap_or(0)
 }
 
 /// A constructor and the names of its fields.

@@ -60,6 +60,7 @@ impl<'a> Frame<'a> {
 
     #[inline]
     pub(super) fn bind<const N: usize>(&mut self, params: &'a [Pattern], args: [&AnyValue; N]) -> Step<()> {
+        self.count_instance()?;
         for (pattern, arg) in params.iter().zip(args) {
             if let Pattern::Bind(local) = pattern {
                 self.set(*local, arg.clone());

@@ -21,6 +21,7 @@ impl<'a> Frame<'a> {
     /// What a closure says of a process.
     #[inline]
     pub(super) fn of_pid(&mut self, test: &'a Each<Test>, p: Pid) -> Step<bool> {
+        self.count_instance()?;
         self.put(test.register, p.index() as u64);
         self.test(&test.body)
     }
@@ -45,6 +46,7 @@ impl<'a> Frame<'a> {
             })?,
             Test::Messages { all, of } => {
                 for index in self.messages(&of.0)?.indices() {
+                    self.count_instance()?;
                     self.put(of.1.register, index);
                     if self.test(&of.1.body)? != *all {
                         return Ok(!all);
@@ -102,6 +104,7 @@ impl<'a> Frame<'a> {
             Count::Messages(of) => {
                 let mut count = 0;
                 for index in self.messages(&of.0)?.indices() {
+                    self.count_instance()?;
                     self.put(of.1.register, index);
                     count += u64::from(self.test(&of.1.body)?);
                 }
