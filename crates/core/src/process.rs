@@ -51,15 +51,15 @@ pub trait Process: State {
     fn init(input: Self::Input, ctx: &Context<Self::Parameters, Self::Request>) -> Self;
     /// Whether the process has stopped: it is in no heard-of set any more and its state no longer changes.
     fn halted(&self) -> bool {
-        false
+        provided::HALTED
     }
     /// The coordinator of a phase.
     fn coordinator(phase: Phase, n: usize, _parameters: &Self::Parameters) -> Pid {
-        phase.rotate(n)
+        provided::coordinator(phase, n)
     }
     /// The fault model that this algorithm is designed for.
     fn faults(_parameters: &Self::Parameters) -> Faults {
-        Faults::Benign
+        provided::FAULTS
     }
 }
 
@@ -113,7 +113,7 @@ pub trait Round<P: Process>: 'static {
     fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>);
     /// When the process may leave the round. The default: when it has heard all processes, else at the deadline.
     fn ready(_p: &P, mailbox: &Mailbox<Self::Message>, ctx: &Context<P::Parameters, P::Request>) -> Progress {
-        if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        provided::ready(mailbox.len(), ctx.n())
     }
 }
 
@@ -207,4 +207,23 @@ rounds! {
 pub trait Then<Next: Process>: Process {
     /// The input of the next instance, once there is one.
     fn next(&self) -> Option<Next::Input>;
+}
+
+/// The bodies of the provided methods of [`Process`] and [`Round`], which the attributes also write.
+#[doc(hidden)]
+pub mod provided {
+    use super::{Faults, Phase, Pid, Progress};
+
+    pub const HALTED: bool = false;
+    pub const FAULTS: Faults = Faults::Benign;
+
+    #[inline]
+    pub fn coordinator(phase: Phase, n: usize) -> Pid {
+        phase.rotate(n)
+    }
+
+    #[inline]
+    pub fn ready(received: usize, n: usize) -> Progress {
+        if received == n { Progress::GoAhead } else { Progress::Deadline }
+    }
 }

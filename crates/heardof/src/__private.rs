@@ -1,8 +1,6 @@
 //! What the attributes and derives write paths to. Not for use by hand; it changes without notice.
 
-pub mod methods;
-
-use heardof_core::{Mailbox, Round, RoundVisitor, Rounds};
+use heardof_core::{Round, RoundVisitor, Rounds};
 use std::any::{Any, TypeId};
 use std::fmt::Debug;
 use std::hash::Hasher;
@@ -11,10 +9,10 @@ pub use ::std;
 pub use heardof_core::declarations::Declarations;
 pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
 pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
-pub use heardof_core::process::{Faults, Process, Progress, State};
+pub use heardof_core::process::{Faults, Process, Progress, State, provided};
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Value};
-pub use heardof_core::{Datum, Map, Phase, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
+pub use heardof_core::{Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
 pub use heardof_macros::native;
 
 /// The specification functions of the listed problems, then those of their supertraits that are not listed, then an algorithm's own.

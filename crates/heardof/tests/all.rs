@@ -15,6 +15,7 @@ mod lattice;
 mod names;
 #[path = "pass/one_third_rule.rs"]
 mod one_third_rule;
+mod ordinary_rust;
 #[path = "pass/surface.rs"]
 mod surface;
 #[path = "pass/thresholds.rs"]

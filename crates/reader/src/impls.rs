@@ -1,7 +1,7 @@
 //! Hand-written `impl`s, traits and macros that would change what the text of an algorithm means.
 //!
-//! Worked example: the text erases `w.clone()`. With `impl W { fn clone(&self) -> W { .. } }` rustc calls that method instead, so it is an
-//! error, but only if a function of an algorithm calls a method `clone` without arguments.
+//! Worked example: the text erases `w.clone()`. With `impl W { fn clone(&self) -> W { .. } }` rustc calls that method instead, so
+//! [`declarations`] records it, and inference refuses `clone` on a `W`.
 
 use crate::attributes::is_derived;
 use crate::items::Content;
@@ -38,6 +38,7 @@ pub fn check(world: &World<'_>) {
             called.associated.extend(entry.mentions.associated.iter().map(|name| name.unraw().to_string()));
         }
     }
+    everything(world).filter(|id| world.is_users(id.0)).for_each(|id| macro_members(world, id));
     let modules: Vec<_> = (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
     let mut implemented = BTreeSet::new();
     for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item))) {
@@ -80,17 +81,57 @@ pub fn declarations(world: &World<'_>) -> Declarations {
             declarations.generic_field(&name_of(world, id), &field, &written);
         }
     }
+    for module in (0..world.len()).filter(|m| world.is_users(*m)) {
+        for item in &world.module(module).items.plain.impls {
+            let Some(id) = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id)) else { continue };
+            let name = name_of(world, id);
+            if item.trait_.as_ref().is_some_and(|(path, _)| trait_name(world, module, path) == ("Deref".to_string(), false)) {
+                declarations.own_operation(&name, "*");
+            }
+            for member in &item.items {
+                if let ImplItem::Fn(f) = member
+                    && is_checked_by_type(&f.sig)
+                {
+                    declarations.own_operation(&name, &f.sig.ident.unraw().to_string());
+                }
+            }
+        }
+    }
     declarations
 }
 
+/// Whether inference knows the type of the receiver wherever a text calls a method like this one.
+fn is_checked_by_type(sig: &Signature) -> bool {
+    let is_erased = builtins::ERASED.iter().any(|name| sig.ident.unraw() == name) && sig.inputs.len() == 1;
+    sig.receiver().is_some() && (is_erased || is_method_of_ord(sig))
+}
+
+/// Reports the macro calls among the members of an item with an attribute. In a compiled crate rustc checks what they write.
+fn macro_members(world: &World<'_>, id: Id) {
+    let entry = world.entry(id);
+    let members = match &entry.content {
+        Content::Process(process) => &process.item.items,
+        Content::Round(round) => &round.item.items,
+        Content::Spec(spec) => &spec.item.items,
+        Content::Problem(problem) => {
+            let calls = problem.item.items.iter().filter_map(|member| if let TraitItem::Macro(call) = member { Some(call) } else { None });
+            return calls.for_each(|call| world.unexpanded(id.0, &call.mac.path));
+        }
+        _ => return,
+    };
+    let calls = members.iter().filter_map(|member| if let ImplItem::Macro(call) = member { Some(&call.mac.path) } else { None });
+    // `standard!` has its own message.
+    calls.filter(|path| !path.is_ident("standard")).for_each(|path| world.unexpanded(id.0, path));
+}
+
 fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
+    let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
     if let Some((path, _)) = &item.trait_ {
         let (name, is_own) = trait_name(world, module, path);
         // The members of an own trait are checked where it declares them. Processes and rounds without attribute are reported where needed.
         if is_own || name == "Process" || name == "Round" {
             return;
         }
-        let value = item_of(world, module, &item.self_ty).filter(|id| is_value(world, *id));
         // A type parameter, a projection or a generic alias may be the type itself, or a reference to it.
         let is_parameter = |ty: &Type| item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(ty));
         let is_other_type = |ty: &Type| match (item_of(world, module, ty), path_of(ty)) {
@@ -108,13 +149,14 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             let help = "delete this `impl`: the tools run no code when a value is dropped";
             return world.report(module, path, "`Drop` for a value is outside the subset", help);
         }
-        if name == "Deref" {
+        if name == "Deref" && value.is_none() {
             let help = "delete this `impl`, and name the field: the tools treat `*x` as `x`";
             return world.report(module, path, "`Deref` for a value is outside the subset", help);
         }
     }
     for member in &item.items {
         match member {
+            ImplItem::Fn(f) if value.is_some() && is_checked_by_type(&f.sig) => {}
             ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
             ImplItem::Fn(f) if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) => hides(world, module, &f.sig),
             ImplItem::Macro(call) => world.unexpanded(module, &call.mac.path),

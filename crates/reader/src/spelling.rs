@@ -146,8 +146,7 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
             (found, None) => found.is_none() && world.resolve(module, path, Space::Type).is_none(),
         },
         Constructor::Variant(of, _) if of == "Progress" || of == "Faults" => {
-            let variants: &[&str] =
-                if of == "Progress" { &["GoAhead", "Deadline", "Sync", "Block"] } else { &["Benign", "Value", "Byzantine"] };
+            let variants = heardof_syntax::lower::builtins::variants(of);
             if !variants.contains(&name.as_str()) {
                 world.report(
                     module,

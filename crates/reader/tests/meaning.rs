@@ -111,16 +111,17 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("mod m { use heardof::prelude::*; #[derive(Data)] pub enum K { High, Low } }", "p.bad = m::K::Low < m::K::High;", "m::K::Low", "this is not the `K`"),
     ("type u8 = u64;", "p.bad = Some(1).is_some_and(|k: u8| k > 0);", "u8|", "not the built-in type"),
     // Hand-written `impl`s.
-    ("impl W { fn clone(&self) -> W { W { a: false } } }", "p.w = p.w.clone();", "clone(&self)", "rustc may take it"),
-    ("impl K { fn max(self, _: K) -> K { self } }", "p.k = K::Low.max(K::High);", "max(self", "rustc may take it"),
-    ("fn main() { impl W { fn cloned(&self) -> W { W { a: false } } } }", "p.w = p.w.cloned();", "cloned(&self)", "rustc may take it"),
+    ("impl W { fn clone(&self) -> W { W { a: false } } }", "p.w = p.w.clone();", "clone()", "`W` has its own `clone`"),
+    ("impl K { fn max(self, _: K) -> K { self } }", "p.k = K::Low.max(K::High);", "max(K", "`K` has its own `max`"),
+    ("fn main() { impl W { fn cloned(&self) -> W { W { a: false } } } }", "p.w = p.w.cloned();", "cloned()", "`W` has its own `cloned`"),
     ("trait T: Sized { fn is_some(self) -> bool { true } } impl T for Option<bool> {}", "p.bad = p.o.is_some();", "is_some(self", "rustc may take it"),
-    ("impl AsRef<W> for W { fn as_ref(&self) -> &W { &W { a: false } } }", "p.bad = p.w.as_ref().a;", "as_ref(&self", "rustc may take it"),
+    ("impl AsRef<W> for W { fn as_ref(&self) -> &W { &W { a: false } } }", "p.bad = p.w.as_ref().a;", "as_ref()", "`W` has its own `as_ref`"),
     ("struct X; trait T: Sized { fn is_some(self) -> bool { true } } impl<X> T for X {}", "p.bad = p.o.is_some();", "is_some(self", "rustc may take it"),
     ("impl Ord for K {}", "", "Ord", "implemented twice"),
     ("use std::cmp::PartialEq as Same; type V = W; impl Same<&V> for V {}", "", "Same<", "implemented twice"),
     ("impl Value for W {}", "", "Value", "implemented twice"),
-    ("impl std::ops::Deref for W { type Target = (); fn deref(&self) -> &() { &() } }", "", "std::ops::Deref", "`Deref` for a value"),
+    ("impl std::ops::Deref for W { type Target = (); fn deref(&self) -> &() { &() } }", "p.bad = *p.w == *p.w;", "*p.w", "`W` has its own `*`"),
+    ("impl W { fn clone(&self) -> W { W { a: false } } } #[pure] fn f(w: &W) -> W { w.clone() }", "p.w = f(&p.w);", "clone()", "its own `clone`"),
     ("impl std::ops::Add for W { type Output = W; fn add(self, _: W) -> W { self } }", "p.w = p.w.clone() + p.w.clone();", "+", "is not a number"),
     ("#[round] impl Round<P> for B { type Message = (); fn send(_: &P, _: &Context) -> Outbox<()> { silent() }
       fn update(p: &mut P, _: &Mailbox<()>, _: &Context) { p.bad = true; } }", "", "B)", "implemented twice"),
@@ -147,7 +148,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("#[spec] impl W { #[property] fn f(s: &System<Self>) -> bool { false } }", "", "W {", "but no `#[process]`"),
     ("const _: () = { #[spec] impl P {} };", "", "#[spec]", "only on an item of a module"),
     ("impl P { standard!(agreement(o)); }", "", "standard!", "`standard!`"),
-    ("#[problem] trait Q: Process { more!(); }", "", "more!", "cannot read this member"),
+    ("#[problem] trait Q: Process { more!(); }", "", "more!", "cannot read the items"),
     // What rustc refuses.
     ("#[derive(Data)] enum X { A, B, A }", "", "A }", "`A` appears twice"),
     ("#[derive(Data)] struct X { a: u8, r#a: u8 }", "", "r#a", "appears twice"),
@@ -180,7 +181,7 @@ fn what_could_change_the_meaning_is_refused() {
 /// A part of the template, what replaces it, the place of the error, and a part of its message.
 #[rustfmt::skip]
 const EDITS: &[(&str, &str, &str, &str)] = &[
-    ("type Input = bool;", "type Input = bool; faults!();", "faults!", "cannot read this member"),
+    ("type Input = bool;", "type Input = bool; faults!();", "faults!", "cannot read the items"),
     ("type Input = bool;", "type Input = bool; const r#TRANSFERABLE: bool = false;", "r#TRANSFERABLE", "`Process` has no"),
     ("#[property]", "standard!(agreement(o)); #[property]", "standard!", "belongs in a problem"),
     ("#[property]", "#[heardof::property]", "#[heardof::property]", "is not a mark here"),
@@ -264,7 +265,7 @@ fn module_files_are_those_of_rustc() {
         not_refused(&[("a.rs", &plain), ("m.rs", YES), ("a/m.rs", NO)], "m;", "could be `m.rs` or `a/m.rs`"),
         not_refused(&[("main.rs", &plain), ("m.rs", YES), ("m/mod.rs", NO)], "m;", "could be"),
         not_refused(&[("a.rs", &with("#[path = \"a.rs\"] mod m;"))], "m;", "cannot be read"),
-        not_refused(&[("a.rs", &text("mod m;", "p.w = p.w.clone();")), ("m.rs", own_clone)], "clone", "rustc may take it"),
+        not_refused(&[("a.rs", &text("mod m;", "p.w = p.w.clone();")), ("m.rs", own_clone)], "clone()", "has its own `clone`"),
         not_refused(&[("main.rs", "mod a; heardof::cli!(a::P);"), ("a.rs", &text("fn silent() {}", ""))], "silent() }", "something else"),
     ]);
 }
@@ -275,6 +276,10 @@ fn what_has_no_effect_is_accepted() {
     let plain = algorithm(&[("a.rs", &text("", body))]).bare();
     for items in [
         "impl W { pub fn len(&self) -> usize { 1 } pub fn max(&self) -> bool { self.a } }",
+        "impl K { fn clone(&self) -> K { K::Low } fn max(self, _: K) -> K { self } fn borrow(&self) -> &K { self } }",
+        "impl W { fn cloned(&self) -> bool { self.a } fn max(self, _: W) -> W { self } }",
+        "impl std::ops::Deref for W { type Target = bool; fn deref(&self) -> &bool { &self.a } }",
+        "impl Iterator for W { type Item = (); fn next(&mut self) -> Option<()> { None } }",
         "impl std::fmt::Display for W { fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { write!(f, \"w\") } }",
         "struct Disk; trait Size { fn len(&self) -> usize; } impl Size for Disk { fn len(&self) -> usize { 0 } }",
         "impl PartialEq<bool> for W { fn eq(&self, other: &bool) -> bool { self.a == *other } }",
@@ -377,6 +382,13 @@ fn only_generic_helpers_count_towards_the_limit_of_instances() {
     };
     algorithm(&[("a.rs", &chain("(x: u64) -> u64"))]);
     assert_none([not_refused(&[("a.rs", &chain("<T>(x: T) -> T"))], "", "instances")]);
+}
+
+#[test]
+fn macro_calls_among_members_need_a_compiler() {
+    let starts = ["impl Process for P {", "impl Round<P> for A {", "#[spec] impl P {"];
+    let texts = starts.map(|start| text("", "").replace(start, &format!("{start} more!();")));
+    assert_none(texts.map(|text| not_refused(&[("a.rs", &text)], "more!", "the items that `more!` writes")));
 }
 
 #[test]

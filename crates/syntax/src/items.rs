@@ -42,14 +42,15 @@ fn wrong_item(name: &str, item: &Item, help: &str, errors: &mut Errors) {
 
 /// Lowers the functions of an `impl` that `wanted` names, all of them if it is empty, and takes `#[native]` off them.
 fn lower_impl(item: &mut ItemImpl, wanted: &[&str], native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
-    let mut lowered = vec![];
+    let (mut lowered, mut with_text) = (vec![], vec![]);
     for part in &mut item.items {
         let ImplItem::Fn(f) = part else { continue };
         let own = take_native(&mut f.attrs, errors);
         if wanted.is_empty() || wanted.iter().any(|w| f.sig.ident.unraw() == w) {
+            with_text.extend((own.is_none() && native.is_none()).then(|| f.sig.ident.clone()));
             lowered.push(lower::member(&item.generics, &f.sig, &f.block, own.as_deref().or(native), rules, errors));
         }
     }
-    valid::members(item, errors);
+    valid::members(item, rules.item, with_text, errors);
     lowered
 }

@@ -12,13 +12,15 @@
 //!
 //! ```text
 //! (fn update (p mailbox ctx)
-//!   (if (letc (pv Some ((0 v))) (method from mailbox (method coordinator ctx))) (set (field p x) v) (unit)))
+//!   (if (letc (pv Some ((0 v))) (method from mailbox (method coordinator ctx))) (set (field p x) (ascribe ".clone" v)) (unit)))
 //! ```
 //!
 //! References, dereferences, `clone`, `as_ref`, `cloned`, `copied`, `borrow` and parentheses are erased: values are values. That is
 //! sound only if nothing changes behind a reference, so an assignment needs a root that is known to be a place of its own: the
 //! `&mut` parameter of `update`, or a `let mut`. Where a value is computed (a condition, an argument, the body of a closure), only
 //! variables of that very expression may change; see `Lower::value`.
+//!
+//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes.
 //!
 //! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
 //!

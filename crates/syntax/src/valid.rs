@@ -2,7 +2,7 @@
 //! free, no cycles among the functions of a block.
 
 use crate::errors::Errors;
-use crate::lower::builtins;
+use crate::lower::{Item, builtins};
 use crate::parse::attrs::KnownAttributes;
 use crate::parse::marks::{Mark, MarkKind};
 use proc_macro2::TokenStream;
@@ -28,8 +28,9 @@ pub fn implements<'a>(item: &'a ItemImpl, name: &str, help: &str, errors: &mut E
 }
 
 /// Reports the members of an `impl` that the tools cannot read, and the attributes that remain after those of the language were taken off.
-pub(crate) fn members(item: &ItemImpl, errors: &mut Errors) {
-    KnownAttributes(errors).visit_item_impl(item);
+/// A macro call is accepted unless it could override a marked function of a problem.
+pub(crate) fn members(item: &ItemImpl, place: Item, with_text: Vec<Ident>, errors: &mut Errors) {
+    KnownAttributes::new(with_text, errors).visit_item_impl(item);
     for member in &item.items {
         match member {
             ImplItem::Fn(_) | ImplItem::Type(_) | ImplItem::Const(_) => {}
@@ -37,6 +38,7 @@ pub(crate) fn members(item: &ItemImpl, errors: &mut Errors) {
                 let help = "move it into a `#[problem]` trait, or write the property as a marked function";
                 errors.add(&call.mac, "`standard!` belongs in a problem", help);
             }
+            ImplItem::Macro(_) if place != Item::Methods => {}
             other => errors.add(other, "the tools cannot read this member of the `impl`", "write the code that it expands to"),
         }
     }

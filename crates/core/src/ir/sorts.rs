@@ -15,6 +15,7 @@ mod instances;
 mod methods;
 mod numbers;
 mod overridden;
+mod pending;
 pub(crate) mod resolution;
 #[cfg(test)]
 mod tests;
@@ -26,7 +27,6 @@ use super::ascription::{self, Ascription, Erased};
 use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind};
 use crate::datum::Sort;
 use crate::declarations::Declarations;
-use heardof_builtins::{Builtin, Owner};
 use resolution::{Callee, Resolution};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -368,13 +368,6 @@ impl<'a> Inference<'a> {
         self.vars.iter().rev().find(|(n, _)| *n == name).cloned().map_or_else(|| self.fail(format!("`{name}` is not bound")), Ok)
     }
 
-    /// Postpones a method call or field access, and returns the unknown that stands for its type.
-    fn postpone(&mut self, name: &'a str, receiver: Ty, call: Option<(&'a Expr, Vec<Arg>)>) -> Ty {
-        let result = self.solver.fresh();
-        self.pending.push(Pending { name, receiver, call, result: result.clone(), function: self.function.clone(), at: self.at });
-        result
-    }
-
     fn fail<T>(&self, message: impl Into<String>) -> Inferred<T> {
         Err(SortError { function: self.function.clone(), at: self.at, message: message.into() })
     }
@@ -389,39 +382,6 @@ impl<'a> Inference<'a> {
 
     fn demand(&mut self, is: Demand, of: &Ty) {
         self.demands.push(Demanded { is, of: of.clone(), function: self.function.clone(), at: self.at });
-    }
-
-    /// Calls that waited, until nothing changes; what is then still unknown is an error.
-    fn settle(&mut self) -> Inferred<()> {
-        self.resolve_pending()?;
-        let Some(call) = self.pending.first() else { return Ok(()) };
-        let message = format!("the sort of the receiver of `{}` is not known; write the type on the closure", call.name);
-        Err(SortError { function: call.function.clone(), at: call.at, message })
-    }
-
-    /// Infers the calls that waited, until the receivers of all that remain are unknown.
-    fn resolve_pending(&mut self) -> Inferred<()> {
-        loop {
-            let waiting = std::mem::take(&mut self.pending);
-            let before = waiting.len();
-            for call in waiting {
-                (self.function, self.at) = (call.function.clone(), call.at);
-                let receiver = self.solver.resolve(&call.receiver);
-                if self.must_wait(&receiver, call.name) {
-                    self.pending.push(call);
-                    continue;
-                }
-                let ty = match &call.call {
-                    Some((e, args)) => self.method(e, call.name, &receiver, args),
-                    None => self.field(&receiver, call.name),
-                };
-                let fits = ty.and_then(|ty| self.unify(&ty, &call.result));
-                self.pass_over(fits)?;
-            }
-            if self.pending.is_empty() || self.pending.len() == before {
-                return Ok(());
-            }
-        }
     }
 
     fn expr(&mut self, e: &'a Expr) -> Inferred<Ty> {
@@ -443,13 +403,6 @@ impl<'a> Inference<'a> {
 
     fn check_size(&self, ty: &Ty) -> Inferred<()> {
         if self.solver.fits(ty, &mut { MAX_TYPE_SIZE }) { Ok(()) } else { self.fail(format!("a type has more than {MAX_TYPE_SIZE} parts")) }
-    }
-
-    /// Whether the meaning of `receiver.name` depends on a type that is still unknown. All integer types share `min` and `max`.
-    fn must_wait(&self, receiver: &Ty, name: &str) -> bool {
-        matches!(receiver, Ty::Var(_))
-            && self.solver.name(receiver).is_none()
-            && !(self.solver.is_integer(receiver) && Builtin::find(Owner::Value, name).is_some())
     }
 
     fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {

@@ -1,4 +1,4 @@
-//! Members of an `impl` that no tool would see.
+//! Members of an `impl` that could override a marked function of the problem.
 
 mod base;
 use base::*;
@@ -7,9 +7,15 @@ macro_rules! nothing {
     () => {};
 }
 
-#[spec]
-impl X {
+#[pure]
+impl AtomicCommit for X {
     nothing!();
+    fn vote(&self) -> bool {
+        self.ready
+    }
+    fn decision(&self) -> Option<bool> {
+        None
+    }
 }
 
 fn main() {}

@@ -8,8 +8,7 @@
 //! ```
 
 use heardof_syntax::items::{Field, Shape, Variant};
-use heardof_syntax::lower::builtins::ERASED;
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Ident, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
@@ -157,20 +156,9 @@ pub fn standard(shape: &Shape) -> TokenStream {
         quote!({ #tag #(#hash(#names, __state);)* })
     });
     let debug = shape.arms(|_, v, names| debug(v, names));
-    // The text erases `clone` and `borrow`, so the type must not give them a meaning of its own.
-    let at = Span::call_site().located_at(shape.ident.span());
-    let no_own_clone = quote_spanned!(at=> ::heardof::__private::same(<Self as #std::clone::Clone>::clone, Self::clone););
-    let no_own_borrow = quote_spanned!(at=> {
-        #[allow(unused_imports)]
-        use {::heardof::__private::methods::{Standard as _, Unary as _, Unrelated as _}, #std::borrow::Borrow as _};
-        let () = (&&::heardof::__private::methods::Resolved(<Self as #std::borrow::Borrow<Self>>::borrow, Self::borrow)).verdict();
-    });
-    // It also erases `*`. A wrapper of one value may dereference to it: they compare alike.
-    let is_wrapper = !shape.is_enum && shape.variants.iter().all(|v| v.fields.len() == 1);
-    let no_deref = (!is_wrapper).then(|| quote_spanned!(at=> <Self as ::heardof::__private::methods::MustNotImplementDeref<_>>::check();));
     let implement = |name: TokenStream, body: TokenStream| shape.implement(&name, &body, vec![]);
     let mut out: TokenStream = [
-        implement(quote!(#std::clone::Clone), quote!(fn clone(&self) -> Self { #no_own_clone #no_own_borrow #no_deref #clone })),
+        implement(quote!(#std::clone::Clone), quote!(fn clone(&self) -> Self { #clone })),
         implement(quote!(#std::cmp::PartialEq), quote!(fn eq(&self, other: &Self) -> bool { #eq })),
         implement(quote!(#std::cmp::Eq), quote!()),
         implement(quote!(#std::hash::Hash), quote!(fn hash<__H: #std::hash::Hasher>(&self, __state: &mut __H) { #hash })),
@@ -179,19 +167,7 @@ pub fn standard(shape: &Shape) -> TokenStream {
     .into_iter()
     .collect();
     out.extend(order(shape, &std));
-    out.extend(reserved(shape));
     out
-}
-
-/// Constants with the names of the other erased methods. An inherent method of that name is then a duplicate definition.
-fn reserved(shape: &Shape) -> TokenStream {
-    let at = Span::call_site().located_at(shape.ident.span());
-    let names = ERASED.iter().filter(|name| !["clone", "borrow"].contains(name)).map(|name| Ident::new(name, at));
-    let (ident, (generics, types, bounds)) = (&shape.ident, shape.generics.split_for_impl());
-    quote_spanned! {at=>
-        #[allow(dead_code, non_upper_case_globals)]
-        impl #generics #ident #types #bounds { #(const #names: () = ();)* }
-    }
 }
 
 /// `PartialOrd`, `Ord`: by declaration, then field by field.
@@ -214,17 +190,7 @@ fn order(shape: &Shape, std: &TokenStream) -> TokenStream {
         &quote!(#std::cmp::Ord::cmp(&#mine, &#theirs)),
     );
     let partial = quote!(fn partial_cmp(&self, other: &Self) -> #std::option::Option<#std::cmp::Ordering> { #partial_cmp });
-    // The text takes `a.min(b)` and `a.max(b)` for those of `Ord`.
-    let at = Span::call_site().located_at(shape.ident.span());
-    let no_own = [quote!(min), quote!(max)].map(|method| {
-        quote_spanned!(at=> let () = (&&::heardof::__private::methods::Resolved(<Self as #std::cmp::Ord>::#method, Self::#method)).verdict();)
-    });
-    let total = quote!(fn cmp(&self, other: &Self) -> #std::cmp::Ordering {
-        #[allow(unused_imports)]
-        use ::heardof::__private::methods::{Binary as _, Standard as _, Unrelated as _};
-        #(#no_own)*
-        #cmp
-    });
+    let total = quote!(fn cmp(&self, other: &Self) -> #std::cmp::Ordering { #cmp });
     let partial = shape.implement_where_fields(&quote!(#std::cmp::PartialOrd), &partial);
     let total = shape.implement_where_fields(&quote!(#std::cmp::Ord), &total);
     quote!(#partial #total)

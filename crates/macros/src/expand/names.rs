@@ -3,11 +3,12 @@
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{Lowered, builtins};
 use heardof_syntax::mentions::{Constructor, Mentions, Owner};
+use heardof_syntax::parse::attrs::is_inert;
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
-use syn::{ImplItem, ItemImpl, Path, PathArguments};
+use syn::{ImplItem, ImplItemFn, ItemImpl, Path, PathArguments};
 
 /// An item with the checks for the functions of `item`. It is empty if there are errors, so that one mistake shows once.
 pub fn checks<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>, errors: &Errors) -> TokenStream {
@@ -39,6 +40,23 @@ pub fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
     quote_spanned!(name.span()=> ::heardof::__private::same(<Self as #problem>::#name, Self::#name);)
 }
 
+/// Adds the provided methods that `item` does not have, if a macro in it may write members. The text assumes that they are not
+/// overridden, and a macro that writes one now causes a duplicate definition.
+pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItemFn>) {
+    let may_expand = |member: &ImplItem| match member {
+        ImplItem::Fn(f) => !f.attrs.iter().all(is_inert),
+        other => matches!(other, ImplItem::Macro(_)),
+    };
+    if item.attrs.iter().all(is_inert) && !item.items.iter().any(may_expand) {
+        return;
+    }
+    for method in provided {
+        if !item.items.iter().any(|member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == method.sig.ident)) {
+            item.items.push(ImplItem::Fn(method));
+        }
+    }
+}
+
 fn constructor(path: &Path, meaning: &Constructor) -> Option<TokenStream> {
     let mut path = path.clone();
     path.segments.iter_mut().for_each(|segment| segment.arguments = PathArguments::None);
@@ -46,7 +64,7 @@ fn constructor(path: &Path, meaning: &Constructor) -> Option<TokenStream> {
     match meaning {
         Constructor::Some => Some(quote!(match #option::Some(()) { #path(()) | #option::None => () })),
         Constructor::None => Some(quote!(match #option::Some(()) { #path | #option::Some(()) => () })),
-        Constructor::Variant(owner, _) if owner == "Progress" || owner == "Faults" => {
+        Constructor::Variant(owner, variant) if builtins::variants(owner).contains(&variant.as_str()) => {
             let ours = Ident::new(owner, Span::call_site());
             let (start, segments) = (path.leading_colon, path.segments.iter().take(path.segments.len() - 1));
             Some(same_type(&quote!(::heardof::__private::#ours), &quote!(#start #(#segments)::*), path.segments.last()?.ident.span()))

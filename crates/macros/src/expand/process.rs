@@ -5,11 +5,15 @@ use heardof_syntax::items::{self, TypeParameter};
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::quote;
+use syn::parse_quote;
 
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
-        let items::Process { item, functions, parameters } = items::process(&args, item, errors)?;
+        let items::Process { mut item, functions, parameters } = items::process(&args, item, errors)?;
+        if errors.is_empty() {
+            names::reserve_provided(&mut item, provided());
+        }
         let parameters = parameters
             .iter()
             .map(|TypeParameter { ident, name, bounds }| quote!((#name, #bounds, <#ident as ::heardof::__private::Value>::sort())));
@@ -29,4 +33,16 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             }
         })
     })
+}
+
+fn provided() -> [syn::ImplItemFn; 3] {
+    let private = quote!(::heardof::__private);
+    let (primitive, parameters) = (quote!(#private::std::primitive), quote!(<Self as #private::State>::Parameters));
+    [
+        parse_quote!(fn halted(&self) -> #primitive::bool { #private::provided::HALTED }),
+        parse_quote!(fn faults(_: &#parameters) -> #private::Faults { #private::provided::FAULTS }),
+        parse_quote!(fn coordinator(__phase: #private::Phase, __n: #primitive::usize, _: &#parameters) -> #private::Pid {
+            #private::provided::coordinator(__phase, __n)
+        }),
+    ]
 }

@@ -6,7 +6,7 @@ use heardof_syntax::items;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::parse_quote;
+use syn::{ImplItemFn, Path, PathArguments, parse_quote};
 
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
@@ -14,6 +14,9 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let items::Round { mut item, path, functions, doc, may_block } = items::round(&args, item, errors)?;
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
+        if errors.is_empty() {
+            names::reserve_provided(&mut item, provided_ready(&path));
+        }
         if errors.is_empty() && !may_block {
             item.items.push(parse_quote!(
                 const MAY_BLOCK: bool = false;
@@ -30,5 +33,21 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 fn doc() -> &'static str { #doc }
             }
         })
+    })
+}
+
+/// The provided `ready` of `round`, which is `Round<P>`.
+fn provided_ready(round: &Path) -> Option<ImplItemFn> {
+    let PathArguments::AngleBracketed(arguments) = &round.segments.last()?.arguments else { return None };
+    let (process, private) = (arguments.args.first()?, quote!(::heardof::__private));
+    let state = quote!(<#process as #private::State>);
+    Some(parse_quote! {
+        fn ready(
+            _: &#process,
+            __mailbox: &#private::Mailbox<<Self as #round>::Message>,
+            __ctx: &#private::Context<#state::Parameters, #state::Request>,
+        ) -> #private::Progress {
+            #private::provided::ready(__mailbox.len(), __ctx.n())
+        }
     })
 }

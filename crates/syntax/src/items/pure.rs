@@ -61,7 +61,7 @@ fn helper(mut item: ItemFn, errors: &mut Errors) -> Helper {
         let help = "write a free function, or put the method without a mark into the `#[spec]` block";
         errors.add(receiver, "`#[pure]` is for free functions", help);
     }
-    KnownAttributes(errors).visit_item_fn(&item);
+    KnownAttributes::new(native.is_none().then(|| item.sig.ident.clone()).into_iter().collect(), errors).visit_item_fn(&item);
     valid::free_name(&item.sig.ident, false, errors);
     let function = lower::function(&item.sig, &item.block, native.as_deref(), &Rules::of(Place::Helper), errors);
     Helper { item, function }

@@ -85,6 +85,10 @@ impl Part {
     }
 }
 
+fn with_text(parts: &[Part]) -> Vec<Ident> {
+    parts.iter().filter(|part| part.native.is_none() && part.body.is_some()).map(|part| part.sig.ident.clone()).collect()
+}
+
 /// Which functions of a block may be called, and how.
 fn siblings(parts: &[Part]) -> BTreeMap<String, Sibling> {
     let sibling = |p: &Part| match p.marked {
@@ -115,7 +119,7 @@ pub fn spec(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Spec> {
             parts.push(Part { native: part.native.or(native.clone()), ..part });
         }
     }
-    valid::members(&item, errors);
+    valid::members(&item, Place::Spec, with_text(&parts), errors);
     let rules = Rules { item: Place::Spec, siblings: siblings(&parts) };
     for part in parts.iter().filter(|p| !p.marked) {
         valid::free_name(&part.sig.ident, part.sig.receiver().is_some(), errors);
@@ -188,8 +192,8 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         }
         parts.push(part);
     }
-    KnownAttributes(errors).visit_item_trait(&item);
-    for member in item.items.iter().filter(|member| !matches!(member, TraitItem::Fn(_) | TraitItem::Type(_) | TraitItem::Const(_))) {
+    KnownAttributes::new(with_text(&parts), errors).visit_item_trait(&item);
+    for member in item.items.iter().filter(|member| matches!(member, TraitItem::Verbatim(_))) {
         errors.add(member, "the tools cannot read this member of a problem", "write the code that it expands to");
     }
     let rules = Rules { item: Place::Problem, siblings: siblings(&parts) };

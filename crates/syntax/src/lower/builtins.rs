@@ -17,6 +17,18 @@ pub const FUNCTIONS: &[(&str, Shape)] = shapes::FUNCTIONS;
 /// Methods that are nothing in logic: values are values.
 pub const ERASED: &[&str] = &["clone", "as_ref", "cloned", "copied", "borrow"];
 
+/// Those of [`ERASED`] that the standard library gives to every struct and enum of the language.
+pub(crate) const ERASED_ON_EVERY_VALUE: &[&str] = &["clone", "borrow"];
+
+/// The variants of an enum of the language; none for another name.
+pub fn variants(name: &str) -> &'static [&'static str] {
+    match name {
+        "Progress" => &["GoAhead", "Deadline", "Sync", "Block"],
+        "Faults" => &["Benign", "Value", "Byzantine"],
+        _ => &[],
+    }
+}
+
 /// Methods that change their receiver.
 pub const MUTATING: &[&str] = shapes::MUTATING;
 

@@ -2,7 +2,7 @@
 
 use super::expr::strip;
 use super::names::{Name, classify};
-use super::types::{ascribed, names_a_type};
+use super::types::{ascribed, erased, names_a_type};
 use super::{HOLE, Item, Lower, Sibling, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, names, plain, quoted, tidy};
@@ -155,7 +155,8 @@ impl Lower<'_> {
     pub(super) fn method_call(&mut self, e: &ExprMethodCall) -> String {
         let name = self.name(&e.method);
         if builtins::ERASED.contains(&name.as_str()) && e.args.is_empty() {
-            return self.read(&e.receiver);
+            let is_never_standard = !builtins::ERASED_ON_EVERY_VALUE.contains(&name.as_str());
+            return erased(&name, is_never_standard, e.method.span(), self.read(&e.receiver));
         }
         let changes = builtins::MUTATING.contains(&name.as_str());
         let receiver = if changes { self.place(&e.receiver) } else { self.read(&e.receiver) };

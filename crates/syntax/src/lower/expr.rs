@@ -1,7 +1,7 @@
 //! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
 
 use super::names::{Constructor, Name, classify, constructor};
-use super::types::{INTEGERS, ascribed, unsupported_number};
+use super::types::{INTEGERS, ascribed, erased, unsupported_number};
 use super::{HOLE, Lower, MAX_RECURSION, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, plain};
@@ -87,7 +87,14 @@ impl Lower<'_> {
 
     fn unary(&mut self, e: &ExprUnary) -> String {
         match e.op {
-            UnOp::Deref(_) => self.read(&e.expr),
+            UnOp::Deref(star) => match strip(&e.expr) {
+                Expr::Reference(reference) if reference.mutability.is_none() => self.read(&e.expr),
+                // A named field is never a reference, so only `Deref` gives `*` a meaning there.
+                operand => {
+                    let is_field = matches!(operand, Expr::Field(field) if matches!(field.member, Member::Named(_)));
+                    erased("*", is_field, star.span, self.read(&e.expr))
+                }
+            },
             UnOp::Not(not) => {
                 let operand = self.value(&e.expr);
                 list("not", not.span, [operand])

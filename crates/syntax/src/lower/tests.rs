@@ -34,7 +34,45 @@ const SPEC: &str = "fn locked<V>(s: &System<Self>, ho: &HeardOf<Self>, i: Pid, n
 
 fn body_of(text: &str, name: &str, params: &str) -> String {
     let head = format!("(fn {name} ({params}) ");
-    text.strip_prefix(&head).and_then(|t| t.strip_suffix(')')).unwrap_or_else(|| panic!("{text}")).to_string()
+    without_erased(text.strip_prefix(&head).and_then(|t| t.strip_suffix(')')).unwrap_or_else(|| panic!("{text}")))
+}
+
+/// The text without the marks of erased operations.
+fn without_erased(text: &str) -> String {
+    let Some((before, mark)) = text.split_once("(ascribe \".") else { return text.to_string() };
+    let (_, rest) = mark.split_once(' ').expect("a mark has a receiver");
+    let mut depth = 0;
+    let end = rest.find(|c| {
+        depth += i32::from(c == '(') - i32::from(c == ')');
+        depth < 0
+    });
+    let (receiver, after) = rest.split_at(end.expect("the list is closed"));
+    without_erased(&format!("{before}{receiver}{}", &after[1..]))
+}
+
+#[test]
+fn erased_operations_mark_their_receivers() {
+    for (body, marked) in [
+        ("p.x.clone()", "(ascribe \".clone\" (field p x))"),
+        ("p.x.as_ref()", "(ascribe \".as_ref!\" (field p x))"),
+        ("*ctx", "(ascribe \".*\" ctx)"),
+        ("*p.x", "(ascribe \".*!\" (field p x))"),
+        ("*&p.x", "(field p x)"),
+    ] {
+        assert_eq!(lower(Item::Round, ROUND, body, &[]).0, format!("(fn update (p mailbox ctx) {marked})"));
+    }
+}
+
+#[test]
+fn attribute_macros_are_refused_only_on_functions_with_a_text() {
+    let errors = |function: &str| {
+        let mut errors = Errors::default();
+        let item = syn::parse_str(&format!("impl X {{ fn read() {{}} {function} }}")).expect("an item");
+        assert!(crate::items::spec(&proc_macro2::TokenStream::new(), item, &mut errors).is_ok());
+        errors.len()
+    };
+    assert_eq!(errors("#[log::traced] fn f() {}"), 1);
+    assert_eq!(errors("#[native(\"a table\")] #[log::traced] fn f() {}"), 0);
 }
 
 /// A body of `update` and its text.

@@ -161,6 +161,12 @@ fn suffix_types(pattern: &Pat) -> Vec<String> {
     }
 }
 
+/// `receiver`, to which the source applies an operation that the IR erases. Inference refuses the operation if it is the user's own.
+/// `is_never_standard` says that it always is on a struct or an enum.
+pub(super) fn erased(operation: &str, is_never_standard: bool, at: Span, receiver: String) -> String {
+    ascribed(&format!(".{operation}{}", if is_never_standard { "!" } else { "" }), at, receiver)
+}
+
 /// Whether a pattern has a suffixed literal or type arguments.
 pub(super) fn names_a_type(pattern: &Pat) -> bool {
     struct Finder(bool);

@@ -5,7 +5,7 @@
 
 use crate::errors::Errors;
 use crate::lower::builtins::nearest;
-use proc_macro2::TokenStream;
+use proc_macro2::{Ident, TokenStream};
 use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
@@ -114,23 +114,52 @@ pub fn misplaced_mark(attr: &Attribute, errors: &mut Errors) {
 }
 
 /// Reports the attributes of an item that are not inert: an attribute macro could rewrite the code after its text was taken.
-pub(crate) struct KnownAttributes<'a>(pub &'a mut Errors);
+pub(crate) struct KnownAttributes<'a> {
+    errors: &'a mut Errors,
+    /// The functions of the item that have a text. The others are ordinary Rust.
+    with_text: Vec<Ident>,
+    /// Whether the current attribute can reach one of those.
+    reaches_text: bool,
+}
+
+impl<'a> KnownAttributes<'a> {
+    pub(crate) fn new(with_text: Vec<Ident>, errors: &'a mut Errors) -> Self {
+        KnownAttributes { errors, reaches_text: !with_text.is_empty(), with_text }
+    }
+
+    fn in_function(&mut self, name: &Ident, visit: impl FnOnce(&mut Self)) {
+        let outer = std::mem::replace(&mut self.reaches_text, self.with_text.contains(name));
+        visit(self);
+        self.reaches_text = outer;
+    }
+}
 
 impl<'ast> Visit<'ast> for KnownAttributes<'_> {
+    fn visit_impl_item_fn(&mut self, f: &'ast syn::ImplItemFn) {
+        self.in_function(&f.sig.ident, |this| syn::visit::visit_impl_item_fn(this, f));
+    }
+
+    fn visit_trait_item_fn(&mut self, f: &'ast syn::TraitItemFn) {
+        self.in_function(&f.sig.ident, |this| syn::visit::visit_trait_item_fn(this, f));
+    }
+
     fn visit_attribute(&mut self, attr: &'ast Attribute) {
         // `NoCfg` reports conditions.
         if is_inert(attr) || is_conditional(attr) {
             return;
         }
         if is_mark(attr) {
-            return misplaced_mark(attr, self.0);
+            return misplaced_mark(attr, self.errors);
+        }
+        if !self.reaches_text {
+            return;
         }
         let name = attr.path().segments.iter().map(|s| s.ident.to_string()).collect::<Vec<_>>().join("::");
         let help = match nearest(&name, ["native"]) {
             Some(near) if near != name => format!("did you mean `{near}`?"),
             _ => "delete it: the tools cannot tell how it changes the code".to_string(),
         };
-        self.0.add(attr.path(), format!("there is no attribute `{name}` here"), help);
+        self.errors.add(attr.path(), format!("there is no attribute `{name}` here"), help);
     }
 }
 

@@ -16,7 +16,7 @@ use crate::declarations::Declarations;
 use crate::ir::ascription::{Ascription, Erased};
 use crate::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
 use heardof_builtins::{Builtin, Owner};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 /// How many instances of helpers are inferred. Their number can be exponential in the depth of the calls.
 const MAX_INSTANCES: usize = 20_000;
@@ -31,7 +31,7 @@ pub(super) struct Instances<'a> {
     /// The instances whose bodies are not inferred yet.
     waiting: Vec<(&'a Function, Signature)>,
     /// The unknown of each alias, by the address of its name. An alias is the same type in all instances.
-    aliases: HashMap<*const u8, Ty>,
+    aliases: BTreeMap<*const u8, Ty>,
     /// Each arithmetic operation: its first operand with the type, the function and the place.
     arithmetic: Vec<(&'a Expr, Ty, String, Pos)>,
     is_active: bool,
