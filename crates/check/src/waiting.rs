@@ -62,7 +62,8 @@ impl Stepper<'_> {
             };
             marked.push(Rc::new(choices.iter().map(mark).collect::<Vec<_>>()));
         }
-        if !self.admits_silence(s, rule, &view)? {
+        let may_block = marked.iter().any(|choices| choices.iter().any(|choice| choice.outcomes == [STUCK]));
+        if !may_block || !self.admits_silence(s, rule, &view)? {
             return Ok(None);
         }
         // The first process that blocks in some admitted assignment.

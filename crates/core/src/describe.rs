@@ -379,6 +379,8 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
     };
     names::check(&algorithm)?;
     ir::sorts::infer_lowered(&mut algorithm, declarations).map_err(DescribeError::Sort)?;
+    // Every tool starts from the typed program, so its limits are errors of the source.
+    ir::typed::Typed::new(&algorithm).map_err(DescribeError::Sort)?;
     Ok(algorithm)
 }
 

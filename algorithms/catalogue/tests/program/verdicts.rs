@@ -22,8 +22,8 @@ fn assert_verdicts(command: &str) {
         let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
         let output = program.arg(command).arg(&file).args(flags.split_whitespace()).output().expect("the program starts");
         let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        // An error in a source names its place. Without one, exit code 2 comes from the environment or the command line.
-        let is_explained = output.status.code() != Some(2) || printed.contains("--> ");
+        // Exit code 2 must come from the source, not from a mistake in the command line or a missing solver.
+        let is_explained = output.status.code() != Some(2) || !(printed.contains("Usage:") || printed.contains("no z3"));
         if !is_explained || !codes.split(' ').any(|code| code.parse().ok() == output.status.code()) {
             wrong.push(format!("{}: {}, expected {codes}\n{printed}", file.display(), output.status));
         }

@@ -146,7 +146,7 @@ impl<'a> Lowering<'a> {
             && computed_subjects(body, &params) > MAX_COMPUTED_SUBJECTS
         {
             let message = format!("more than {MAX_COMPUTED_SUBJECTS} nested uses of a computed system; pass it to a `#[pure] fn`");
-            return Err(self.error(message));
+            return Err(SortError { at: body.at, ..self.error(message) });
         }
         self.function = outer;
         Ok(Function { name: function.name.clone(), params, body })

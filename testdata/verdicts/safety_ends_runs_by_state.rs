@@ -1,0 +1,32 @@
+// expect: check -n 2 => exit 1 2 3
+// No run has a second round; the algorithm never terminates.
+use heardof::prelude::*;
+
+#[derive(State)]
+pub struct P { pub done: bool, pub x: bool }
+
+#[process]
+impl Process for P {
+    type Input = bool;
+    type Rounds = (A,);
+    fn init(input: bool, ctx: &Context) -> Self { Self { done: false, x: false } }
+}
+
+pub struct A;
+
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(p: &P, ctx: &Context) -> Outbox<bool> { broadcast(true) }
+    fn update(p: &mut P, mailbox: &Mailbox<bool>, ctx: &Context) { p.x = true; }
+}
+
+#[spec]
+impl P {
+    #[safety]
+    pub fn net(s: &System<Self>, ho: &HeardOf<Self>) -> bool { s.forall(|i| !s[i].x) }
+    #[liveness]
+    pub fn good(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }
+    #[termination]
+    pub fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }
+}
