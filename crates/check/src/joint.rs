@@ -8,13 +8,16 @@
 //! Worked example: under no-split with n = 2, process 0 that heard {0} leaves process 1 the choices {0} and {0, 1}; when it heard
 //! {0, 1} all non-empty ones. The two are carried apart only because they leave different choices.
 
+mod product;
+
 use crate::hash::FastMap;
-use crate::limits::{self, MAX_SUCCESSORS, Signals};
+use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
-use crate::step::{Choice, Draws, Outcomes, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
+use crate::step::{Choice, Draws, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
+use product::{Chosen, Product, Seat, count_multisets, multisets};
 use std::rc::Rc;
 
 /// Complete assignments that a rule of no special shape may cost for one state.
@@ -490,113 +493,4 @@ fn assignment<'c>(number: u32, n: usize, active: &[usize], choices: &'c [Rc<Vec<
 
 fn ones(count: usize) -> u128 {
     if count >= 128 { u128::MAX } else { (1 << count) - 1 }
-}
-
-/// A process and its outcomes.
-struct Seat {
-    process: usize,
-    outcomes: Rc<Outcomes>,
-    /// The process before it is interchangeable with it and in the same state: of the two orders of their outcomes one is enough.
-    follows: bool,
-}
-
-/// What has been chosen for some processes, taken one after the other.
-#[derive(Clone, PartialEq, Eq, Hash)]
-struct Chosen {
-    /// Process numbers.
-    outcomes: Vec<u32>,
-    /// What each later process may still choose.
-    families: Vec<u128>,
-    /// The processes that all processes have heard in all rounds.
-    kernel: u64,
-    /// The processes that all processes have heard in this round, if that matters.
-    meet: u64,
-}
-
-/// Every way to give each process an outcome, where processes that follow another do not get one before the other's.
-fn multisets(seats: &[Seat], from: usize, row: &mut [u32], signals: Signals<'_>, emit: &mut dyn FnMut(&[u32])) {
-    let Some((seat, later)) = seats.split_first() else { return emit(row) };
-    // The innermost loops are short, and too hot to poll in.
-    if later.len() > 1 && signals.stopped() {
-        return;
-    }
-    for (k, proc) in seat.outcomes.procs.iter().enumerate().skip(if seat.follows { from } else { 0 }) {
-        row[seat.process] = *proc;
-        multisets(later, k, row, signals, emit);
-    }
-}
-
-/// How many rows [`multisets`] emits.
-fn count_multisets(seats: &[Seat]) -> u128 {
-    let groups = seats.chunk_by(|_, next| next.follows);
-    groups.fold(1, |count, group| limits::multisets(group[0].outcomes.procs.len(), group.len()).saturating_mul(count))
-}
-
-/// Every way to give each of some processes one of its outcomes; the buffers are used again and again.
-struct Product<'a> {
-    active: &'a [usize],
-    row: Vec<u32>,
-    procs: Vec<u32>,
-    /// Where the outcomes of each process end in `procs`.
-    ends: Vec<usize>,
-}
-
-impl<'a> Product<'a> {
-    fn new(active: &'a [usize], row: &[u32]) -> Self {
-        Product { active, row: row.to_vec(), procs: vec![], ends: vec![] }
-    }
-    fn clear(&mut self) {
-        self.procs.clear();
-        self.ends.clear();
-    }
-    /// The outcomes of the next process; repeated ones count once.
-    fn push(&mut self, outcomes: impl Iterator<Item = u32>) {
-        let start = self.procs.len();
-        for proc in outcomes {
-            if !self.procs[start..].contains(&proc) {
-                self.procs.push(proc);
-            }
-        }
-        self.ends.push(self.procs.len());
-    }
-    fn each(&mut self, k: usize, signals: Signals<'_>, emit: &mut dyn FnMut(&[u32])) {
-        let Some(p) = self.active.get(k) else { return emit(&self.row) };
-        if k + 2 < self.active.len() && signals.stopped() {
-            return;
-        }
-        for at in k.checked_sub(1).map_or(0, |before| self.ends[before])..self.ends[k] {
-            self.row[*p] = self.procs[at];
-            self.each(k + 1, signals, emit);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_group_of_three_with_three_outcomes_has_ten_multisets() {
-        let outcomes = |procs: &[u32]| Rc::new(Outcomes { procs: procs.to_vec(), assignments: 1 });
-        let (three, two) = (outcomes(&[7, 8, 9]), outcomes(&[5, 6]));
-        let seats = [(0, &three, false), (1, &three, true), (2, &three, true), (3, &two, false)];
-        let seats = seats.map(|(process, outcomes, follows)| Seat { process, outcomes: outcomes.clone(), follows });
-        let mut rows = vec![];
-        multisets(&seats, 0, &mut [0; 4], Signals::default(), &mut |row| rows.push(row.to_vec()));
-        assert_eq!((rows.len(), count_multisets(&seats)), (20, 20));
-        assert!(rows.iter().all(|r| r[..3].is_sorted()));
-    }
-
-    #[test]
-    fn a_product_takes_each_outcome_once_and_leaves_the_others_alone() {
-        let mut product = Product::new(&[0, 2], &[9, 9, 9]);
-        for _ in 0..2 {
-            product.clear();
-            product.push([1, 2, 1].into_iter());
-            product.push([5, 6].into_iter());
-            let mut rows = vec![];
-            product.each(0, Signals::default(), &mut |row| rows.push(row.to_vec()));
-            assert_eq!(rows, [[1, 9, 5], [1, 9, 6], [2, 9, 5], [2, 9, 6]]);
-        }
-    }
 }

@@ -47,7 +47,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     let mut coverage = vec![];
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
-        let compare = || cross_check::run(algorithm.entry.machine.algorithm(), &algorithm.lowering, Duration::from_secs(LIMIT));
+        let compare = || cross_check::of_entry(registry, algorithm.entry, &algorithm.lowering, Duration::from_secs(LIMIT));
         coverage.push(Coverage { cross_check: args.complete.then(compare), ..algorithm.coverage(&texts, &rejected, vacuous) });
     }
     let mut verdict = Verdict::of(rejected.is_empty());

@@ -44,7 +44,7 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
     let settings = settings(args)?;
     let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
-        Ok::<_, Infallible>(cross_check::run(entry.machine.algorithm(), lowering, args.timeout))
+        Ok::<_, Infallible>(cross_check::of_entry(registry, entry, lowering, args.timeout))
     };
     let Ok(compared) = heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
     let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };

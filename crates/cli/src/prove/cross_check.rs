@@ -1,15 +1,23 @@
 //! Runs the cross-check of an algorithm's formulas, and reports it as text and as JSON.
 
-use heardof_core::Interpreted;
-use heardof_core::ir::Algorithm;
+use crate::registry::{Entry, Registry};
+use heardof_core::{Interpreted, Machine};
 use heardof_prove::crosscheck::{Disagreement, Obstacle, Options, Report, cross_check};
 use heardof_prove::lower::Lowering;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Compares the formulas of `lowering` with the evaluator on `algorithm`.
-pub fn run(algorithm: &Algorithm, lowering: &Lowering, timeout: Duration) -> Result<Report, Box<Disagreement>> {
-    cross_check(lowering, &Interpreted::new(algorithm.clone()), &Options::default().timeout(timeout))
+/// Compares the formulas of `lowering` with `machine`.
+pub fn run(machine: &dyn Machine, lowering: &Lowering, timeout: Duration) -> Result<Report, Box<Disagreement>> {
+    cross_check(lowering, machine, &Options::default().timeout(timeout))
+}
+
+/// The same with the code that runs in a node. Code that is compiled without overflow checks has no defined result to compare with.
+pub fn of_entry(registry: &Registry, entry: &Entry, lowering: &Lowering, timeout: Duration) -> Result<Report, Box<Disagreement>> {
+    if registry.wraps() {
+        return run(&Interpreted::new(entry.machine.algorithm().clone()), lowering, timeout);
+    }
+    run(&*entry.machine, lowering, timeout)
 }
 
 /// How much was compared, then a line for each reason why formulas were not.
