@@ -142,6 +142,18 @@ impl Liveness {
             (bound, blocked) = (bound.max(live.bound), [0, 1].map(|k| blocked[k].max(live.blocked[k])));
         }
         (live.bound, live.blocked) = (bound, blocked);
+        // A good phase begins only after the phase before it has ended, good or not.
+        for row in (0..explored.states.len()).filter(|_| reach.ready).map(|k| explored.states.row(k)) {
+            Halt::poll(stepper)?;
+            let is_inside_phase = !stepper.round(row).is_multiple_of(stepper.rounds);
+            if is_inside_phase && !terminations.is_empty() && stepper.is_deadlocked(row).unwrap_or(false) {
+                for spec in &terminations {
+                    if !all_hold(stepper, judge, &[*spec], row, &explored.firsts)? {
+                        live.coverage.doubt(*spec, Reason::Deadlock);
+                    }
+                }
+            }
+        }
         let laddered = reach.ladder && has_ladder(a);
         if !laddered && !stepper.set.facts.uses_round {
             live.goes_round(stepper, judge, phases, explored, &boundary, &terminations)?;

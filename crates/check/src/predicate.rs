@@ -45,6 +45,8 @@ pub struct Part {
     /// How many processes it takes.
     arity: usize,
     reads_state: bool,
+    /// An earlier conjunct may prevent its evaluation.
+    is_guarded: bool,
 }
 
 /// A predicate that the checker cannot use.
@@ -73,14 +75,17 @@ impl Rule {
                 Speaks::State | Speaks::Step | Speaks::Size => return Err(unsupported("does not refer to heard-of sets".into())),
             }
             let body = inlined(program.typed(), body);
-            let make = |vars: &[Variable], body: &Expr| Part {
+            let make = |vars: &[Variable], body: &Expr, is_guarded| Part {
+                is_guarded,
                 code: Fragment::new(program, spec.speaks, &spec.function.params, vars, body),
                 arity: vars.len(),
                 reads_state: body.any(&|e| e.ty == Ty::System),
             };
             rule.coins |= body.effects().contains(Effects::COIN);
-            rule.written.push(make(&[], &body));
-            independent_conjuncts(program.typed(), &body).into_iter().for_each(|part| rule.add(program.typed(), part, &make));
+            rule.written.push(make(&[], &body, false));
+            for (k, part) in independent_conjuncts(program.typed(), &body).into_iter().enumerate() {
+                rule.add(program.typed(), part, &|vars, body| make(vars, body, k > 0));
+            }
         }
         rule.pairs_read_state = rule.two.iter().any(|part| part.reads_state);
         Ok(rule)
@@ -204,7 +209,13 @@ impl<'a> View<'a> {
 
 impl Part {
     fn holds(&self, text: &Interpreted, view: View<'_>, processes: &[Pid]) -> Result<bool, Stuck> {
-        self.code.holds(text.program()?, view.subject(self.reads_state), &processes[..self.arity])
+        self.code.holds(text.program()?, view.subject(self.reads_state), &processes[..self.arity]).map_err(|why| match why {
+            // The conjuncts are evaluated apart, so this panic may be one that the predicate as a whole avoids.
+            Stuck::Underflow | Stuck::Overflow | Stuck::DivisionByZero if self.is_guarded => {
+                Stuck::Sort(format!("{why} after a `&&` in a predicate; put that conjunct first, or guard it with `if`"))
+            }
+            why => why,
+        })
     }
     fn process(&self, text: &Interpreted, view: View<'_>) -> Result<Pid, Stuck> {
         self.code.process(text.program()?, view.subject(self.reads_state))
@@ -228,7 +239,7 @@ pub fn set_of(mask: u64) -> Set<Pid> {
     (0..64).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
 }
 
-/// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if an earlier conjunct may guard a later one against a panic.
+/// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if the order decides whether one of them panics.
 fn independent_conjuncts<'e>(typed: &Typed, e: &'e Expr) -> Vec<&'e Expr> {
     let panics = |e: &Expr| match e.node {
         Node::Call(callee, _) => typed.reachable([typed.function(callee)]).into_iter().any(|body| body.any(&may_panic)),
@@ -237,7 +248,7 @@ fn independent_conjuncts<'e>(typed: &Typed, e: &'e Expr) -> Vec<&'e Expr> {
     // `ho.n() - ho.parameters().f` has the same result for all heard-of sets and states.
     let varies = |e: &Expr| reads_choices(e) || e.variable().is_some() && e.ty != Ty::HeardOf;
     let parts = conjuncts(e);
-    if parts[1..].iter().any(|part| part.any(&|e| panics(e) && e.any(&varies))) { vec![e] } else { parts }
+    if parts.iter().any(|part| part.any(&|e| panics(e) && e.any(&varies))) { vec![e] } else { parts }
 }
 
 /// The arguments of `e`, if it calls `op` on the predicate's parameter.

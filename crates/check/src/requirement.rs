@@ -128,6 +128,8 @@ pub enum Reason {
     Ready,
     /// The `#[safety]` predicates end every run of some initial configuration, or exclude every round from a state in which `ready` waits.
     RunsEnd,
+    /// `ready` blocks on every heard-of set in a state inside a phase, so no good phase can follow.
+    Deadlock,
 }
 
 impl Reason {
@@ -151,6 +153,7 @@ impl fmt::Display for Reason {
             Reason::Invariants => "the induction has a violation",
             Reason::Incomplete => "a limit ended the search",
             Reason::Blocked => "`ready` blocks a process in a good round",
+            Reason::Deadlock => "in a reachable state `ready` blocks a process whatever it hears",
             Reason::Stages => "a stage of progress is violated or unknown",
             Reason::NoGoodPhase => "no explored state admits the good phase of some stage; check the predicates, or raise --phases",
             Reason::Bounded => "the explored phases do not decide it; state `#[progress]` stages, or raise --phases",

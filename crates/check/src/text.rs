@@ -11,7 +11,9 @@ use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
-use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Pattern, SystemOp, Ty, Typed, Variable};
+use heardof_core::typed::{
+    Builtin, ContextOp, Effects, Expr, Function, HeardOfOp, MailboxOp, Node, Pattern, SetOp, SystemOp, Ty, Typed, Variable,
+};
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
 /// The facts.
@@ -78,7 +80,8 @@ impl Facts {
         facts.names_parameters = names_parameters(&typed);
         for (k, round) in typed.rounds.iter().enumerate() {
             let ready = round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
-            facts.ready_may_panic |= u64::from(typed.reachable(ready).into_iter().any(|body| body.any(&may_panic))) << k;
+            facts.ready_may_panic |=
+                u64::from(typed.reachable(ready).into_iter().any(|body| body.any(&|e| may_panic(e) || may_overflow(e)))) << k;
         }
         facts
     }
@@ -141,16 +144,40 @@ pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     }
 }
 
+/// Whether `e` is a number of processes, and so at most n.
+fn counts_processes(e: &Expr) -> bool {
+    let is_size = e.call_of(SetOp::Len).is_some_and(|args| args[0].ty == Ty::Set(Box::new(Ty::Pid)));
+    is_size || e.call_of(HeardOfOp::MinLen).is_some() || e.call_of(HeardOfOp::Count).is_some()
+}
+
 /// Whether the node itself can panic. Sums and products in `usize` overflow only with a very large literal.
 pub fn may_panic(e: &Expr) -> bool {
     match &e.node {
-        Node::Op(Op::Sub | Op::Div | Op::Rem, ..) | Node::Match(..) => true,
+        Node::Op(Op::Div | Op::Rem, _, divisor) => !matches!(divisor.node, Node::Nat(1..)),
+        Node::Op(Op::Sub, all, some) => !(all.call_of(HeardOfOp::N).is_some() && counts_processes(some)),
+        Node::Match(..) => true,
         Node::Op(Op::Add | Op::Mul, ..) => e.ty != Ty::Nat,
         Node::Nat(literal) => *literal > u64::from(u32::MAX),
         // A rank, or the size of a ring.
         Node::Builtin(_, args) => args.iter().any(|arg| arg.ty == Ty::Nat),
         _ => false,
     }
+}
+
+/// Whether the node is a sum or a product of anything but a few small literals, sizes and parameters.
+fn may_overflow(e: &Expr) -> bool {
+    fn is_small(e: &Expr, nodes: &mut usize) -> bool {
+        *nodes += 1;
+        match &e.node {
+            Node::Nat(literal) => *literal < 1 << 8,
+            Node::Op(Op::Add | Op::Mul, a, b) => is_small(a, nodes) && is_small(b, nodes),
+            Node::Field(of, _) => of.node.own_effects() == Effects::PARAMETERS,
+            Node::Builtin(op, _) => matches!(op, Builtin::Context(ContextOp::N) | Builtin::Mailbox(MailboxOp::Len | MailboxOp::Count)),
+            _ => false,
+        }
+    }
+    let mut nodes = 0;
+    matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && !(is_small(e, &mut nodes) && nodes < 12)
 }
 
 /// Whether a process may count without a practical bound: it calculates in 32 bits or more.

@@ -21,6 +21,28 @@ pub struct Waiting {
 }
 
 impl Stepper<'_> {
+    /// Whether nobody has halted in `row`, and a process blocks whatever it hears.
+    pub fn is_deadlocked(&mut self, row: &[u32]) -> Result<bool, Trouble> {
+        let program = self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
+        let ready = &program.typed().rounds[self.round(row) % self.rounds].ready;
+        if !ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS) && !ready.effects().contains(Effects::NATIVE)) {
+            return Ok(false);
+        }
+        let (s, _) = self.situation(row, 0)?;
+        let n = self.set.n;
+        if self.speaking(&s).count_ones() as usize != n {
+            return Ok(false);
+        }
+        for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
+            let hearings = self.blocking(p, &s, self.now(row[p.index()])).map_err(|why| StuckAt { process: p, why })?;
+            // The hearings are sorted by their heard-of sets.
+            if hearings.chunk_by(|a, b| a.0 == b.0).count() == 1 << n {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// A process that blocks, if `ready` keeps the round that `rule` admits from `row` from ending.
     pub fn waiting(&mut self, row: &[u32], firsts: &[u32], rule: &Numbered) -> Result<Option<Waiting>, Trouble> {
         let program = self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;

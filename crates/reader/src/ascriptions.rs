@@ -8,7 +8,9 @@ use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::world::{Found, MAX_NESTING, MAX_PARTS, Space, World};
 use heardof_syntax::lower::Lowered;
-use heardof_syntax::lower::types::{ANY, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED, tuple_of, unsupported_number};
+use heardof_syntax::lower::types::{
+    ANY, CLOSURE_PARAMETER, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED, tuple_of, unsupported_number,
+};
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{Path, Type};
@@ -33,10 +35,11 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
     for k in (1..pieces.len()).step_by(2) {
         let is_ascribed = pieces[k - 1].rsplit_once('(').is_some_and(|(_, list)| list.starts_with("ascribe") && !list.contains(')'));
         let is_typed_parameter = pieces.get(k + 1).is_some_and(|next| next.starts_with(')'));
+        let is_exact = pieces[k - 1].split_whitespace().last().is_some_and(|variable| variable.starts_with(CLOSURE_PARAMETER));
         if is_ascribed
             && !is_typed_parameter
             && let Ok(ty) = syn::parse_str::<Type>(&pieces[k].replace(UNRESOLVED, ""))
-            && let Ok(text) = Expansion::new(world).of(&ty, module, &BTreeMap::new())
+            && let Ok(text) = (Expansion { is_exact, ..Expansion::new(world) }).of(&ty, module, &BTreeMap::new())
         {
             pieces[k] = text;
         }
@@ -64,11 +67,13 @@ struct Expansion<'w, 'l> {
     depth: usize,
     /// How many were expanded in all.
     count: usize,
+    /// Whether types without integers are spelled too: the parameter of `exists_value` decides what it ranges over.
+    is_exact: bool,
 }
 
 impl<'w, 'l> Expansion<'w, 'l> {
     fn new(world: &'w World<'l>) -> Self {
-        Expansion { world, depth: 0, count: 0 }
+        Expansion { world, depth: 0, count: 0, is_exact: false }
     }
 
     /// The text of a type in a module. `parameters` has the texts for the type parameters of the enclosing alias.
@@ -122,6 +127,14 @@ impl<'w, 'l> Expansion<'w, 'l> {
             (Some(name), _) if INTEGERS.contains(&name.as_str()) => name,
             (Some(name), Some(given)) if CONTAINERS.iter().chain(&["Mailbox", "Outbox"]).any(|known| *known == name) => {
                 format!("{name}<{}>", given.join(", "))
+            }
+            (Some(name), None) if self.is_exact && arguments(path).is_empty() => name,
+            (None, None)
+                if self.is_exact
+                    && arguments(path).is_empty()
+                    && let Some(Found::Item(id)) = found =>
+            {
+                name_of(self.world, id)
             }
             (Some(_), None) => ANY.to_string(),
             // The fields of a struct or an enum have the sorts that the algorithm knows it with.

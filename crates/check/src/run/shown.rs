@@ -99,6 +99,10 @@ pub(super) fn show_found(
                     Err(crate::joint::Trouble::Stuck(at)) => (at.process, at.why),
                     _ => (Pid::new(0), Stuck::Sort("the step could not be repeated".into())),
                 };
+            // The evaluator has failed, not the algorithm.
+            if matches!(why, Stuck::Sort(_)) {
+                return Err(CheckError::Stuck { function: a.rounds[stepper.round(&row) % stepper.rounds].name.clone(), why });
+            }
             let explanation = format!("{process} has no next state in round {}: {why}", run.rounds.len());
             run.stuck = Some((process, why));
             ("stuck".into(), "stuck", explanation)

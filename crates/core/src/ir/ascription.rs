@@ -8,6 +8,7 @@
 //! | `(ascribe "u8" e)` | `in u8` | `e` has the type `u8` |
 //! | `(ascribe-variable x "u8" e)` | `x in u8` | the variable `x` has the type `u8` |
 //! | `(ascribe-variable 0 "u8" e)` | `0 in u8` | the first parameter has the type `u8` |
+//! | `(ascribe-variable closure-0 "u8" e)` | `closure-0 in u8` | the same of the closure whose body this is |
 //! | `(ascribe ".clone" e)` | `in .clone` | the source applies `clone` to `e`; see [`Erased`] |
 
 use super::{Algorithm, Expr, ExprNode};

@@ -192,6 +192,8 @@ struct Pending<'a> {
 }
 
 struct Inference<'a> {
+    /// The types of the parameters of the closure that was entered last.
+    closure: Vec<Ty>,
     solver: Solver,
     structs: BTreeMap<String, Sort>,
     generics: BTreeMap<String, Sort>,
@@ -285,6 +287,7 @@ impl<'a> Inference<'a> {
             matches: vec![],
             passed: None,
             literals: vec![],
+            closure: vec![],
             opaque: vec![],
             instances: instances::Instances::default(),
             resolution: Resolution::default(),
@@ -537,6 +540,7 @@ impl<'a> Inference<'a> {
             params.push(ty);
         }
         self.resolution.closures.insert(l, params.clone());
+        self.closure.clone_from(&params);
         let result = self.expr(&l.body)?;
         self.vars.truncate(scope);
         Ok(Arg::Closure(params, result))

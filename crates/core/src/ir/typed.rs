@@ -29,6 +29,20 @@ use crate::ir::sorts::{SortError, fragment, resolve};
 use crate::ir::{self, Speaks, SpecKind};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Whether `pattern` binds or tests a field of the struct `ty` whose name satisfies `test`.
+fn names_field(pattern: &Pattern, ty: &Ty, test: &dyn Fn(&str) -> bool) -> bool {
+    match pattern {
+        Pattern::Wild | Pattern::Bind(_) | Pattern::Nat(_) | Pattern::Bool(_) => false,
+        Pattern::At(_, inner) => names_field(inner, ty, test),
+        Pattern::Tuple(parts) | Pattern::Or(parts) => parts.iter().any(|part| names_field(part, ty, test)),
+        Pattern::Construct(constructor, fields) => {
+            let is_struct = matches!((constructor, ty), (Constructor::Struct(found), Ty::Named(name)) if found == name);
+            let is_named = |member: &Member, part: &Pattern| is_struct && !matches!(part, Pattern::Wild) && test(&member.name);
+            fields.iter().any(|(member, part)| is_named(member, part) || names_field(part, ty, test))
+        }
+    }
+}
+
 /// An algorithm with its names resolved and its types inferred.
 #[derive(Clone, Debug)]
 pub struct Typed {
@@ -146,11 +160,23 @@ impl Typed {
         self.reachable(roots).into_iter().any(|body| body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor)))
     }
 
-    /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state.
+    /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state,
+    /// and does not compare an output with a process.
     pub fn outputs_decide_termination(&self) -> bool {
         let is_output = |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
+        let is_state = |ty: &Ty| self.sort(ty).as_ref() == Some(&self.source.state);
+        let names_other_field = |pattern: &Pattern| names_field(pattern, &Ty::of(&self.source.state), &|name| !is_output(name));
+        let is_process = |e: &Expr| e.ty == Ty::Pid && e.variable().is_some();
+        let uses_process = |e: &Expr| !matches!(e.node, Node::Index(..) | Node::Call(..)) && e.children().into_iter().any(is_process);
         let is_other_field = |e: &Expr| match &e.node {
-            Node::Field(of, member) => !is_output(&member.name) && self.sort(&of.ty).as_ref() == Some(&self.source.state),
+            Node::Field(of, member) => !is_output(&member.name) && is_state(&of.ty),
+            Node::Let(pattern, _) | Node::LetCond(pattern, _) => names_other_field(pattern),
+            Node::Match(_, arms) => arms.iter().any(|arm| names_other_field(&arm.pat)),
+            Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| names_other_field(pattern)),
+            Node::Op(_, left, _) if is_state(&left.ty) => self.source.fields.iter().any(|field| !field.output),
+            Node::Op(..) | Node::Builtin(..) => {
+                e.children().first().is_some_and(|first| matches!(first.ty, Ty::Option(_))) && e.any(&uses_process)
+            }
             _ => false,
         };
         let terminations = self.specs.iter().filter(|spec| spec.kind == SpecKind::Termination).map(|spec| &spec.function);

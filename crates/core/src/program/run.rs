@@ -58,7 +58,7 @@ impl<'a> Sight<'a> {
     }
 }
 
-/// The most bodies of quantifiers that one call evaluates. Time limits are polled only between calls.
+/// The most bodies of closures and helpers that one call evaluates. Time limits are polled only between calls.
 const MAX_INSTANCES: u32 = 1 << 24;
 
 /// A step that is being taken.
@@ -70,7 +70,7 @@ pub(super) struct Frame<'a> {
     /// Where the variables of the running function begin, and its registers.
     base: usize,
     registers: usize,
-    /// The bodies of quantifiers evaluated so far.
+    /// The bodies of closures and helpers evaluated so far.
     instances: u32,
 }
 
@@ -122,11 +122,11 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Counts one evaluation of a quantifier's body.
+    /// Counts one evaluation of the body of a closure or a helper.
     #[inline]
     fn count_instance(&mut self) -> Step<()> {
         self.instances += 1;
-        if self.instances > MAX_INSTANCES { wrong("its quantifiers have more than 2^24 instances; nest fewer of them") } else { Ok(()) }
+        if self.instances > MAX_INSTANCES { wrong("no value after 2^24 closures and helpers; nest fewer of them") } else { Ok(()) }
     }
 
     /// The first variable, as the function has left it.
@@ -320,6 +320,7 @@ impl<'a> Frame<'a> {
     }
 
     fn call(&mut self, routine: &'a Routine, args: &'a [Code]) -> Step<AnyValue> {
+        self.count_instance()?;
         let start = self.memory.stack.len();
         for arg in args {
             // The variables of the caller are found from its own base as long as its arguments are computed.

@@ -7,6 +7,9 @@
 //!
 //! A predicate that `ready` enforces holds because the round ends, so it cannot be the reason why the round ends. For such an algorithm
 //! `liveness/STAGE/ROUND/delivered` demands the same without the `#[safety]` predicates, if correct running processes hear each other.
+//!
+//! A good phase begins only after the phase before it has ended. Where the conditions above rely on progress inside the phase,
+//! `liveness/ROUND/any_phase` demands the same without it.
 
 use super::conditions::{Assembly, When};
 use super::eval::Eval;
@@ -38,6 +41,15 @@ impl Assembly<'_> {
             }
             let goal = leaves.and_then(|leaves| self.unless_finished(leaves));
             let delivered = enforces.then(|| self.all_delivered());
+            if k > 0 && stages.iter().all(|&stage| !self.waypoints(stage, k).is_empty()) {
+                let mut draft = self.before(k);
+                let goal = self.all_delivered().and_then(|delivered| {
+                    draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                    goal.clone()
+                });
+                let name = format!("liveness/{}/any_phase", round.name);
+                self.prove(Subject::Liveness, &name, ConditionKind::Liveness, &draft, goal, "ready");
+            }
             for &stage in &stages {
                 let mut draft = self.before(k);
                 let reached = if k == 0 { self.at_end(stage - 1) } else { self.waypoints(stage, k) };

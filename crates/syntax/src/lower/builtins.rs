@@ -65,6 +65,13 @@ pub fn method(name: &str) -> Option<&'static [Shape]> {
     METHODS.iter().find(|(n, _)| *n == name).map(|(_, shapes)| *shapes)
 }
 
+/// Whether every method `name` takes shared references only, to which a mutable one coerces.
+pub(crate) fn only_borrows(name: &str) -> bool {
+    use heardof_builtins::{Builtin, Parameter, Type};
+    let mut parameters = Builtin::ALL.iter().filter(|op| op.name() == name).flat_map(|op| op.signature().parameters);
+    parameters.all(|parameter| matches!(parameter, Parameter::Arg(Type::Ref(_)) | Parameter::Closure(..)))
+}
+
 /// The way to call function `name`, if it is known.
 pub fn function(name: &str) -> Option<Shape> {
     FUNCTIONS.iter().find(|(n, _)| *n == name).map(|(_, shape)| *shape)

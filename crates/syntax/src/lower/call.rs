@@ -2,7 +2,7 @@
 
 use super::expr::strip;
 use super::names::{Name, classify};
-use super::types::{ascribed, erased, names_a_type};
+use super::types::{CLOSURE_PARAMETER, ascribed, erased, names_a_type};
 use super::{HOLE, Item, Lower, Sibling, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, names, plain, quoted, tidy};
@@ -167,7 +167,9 @@ impl Lower<'_> {
         let parts = match builtins::method(&name) {
             Some(shapes) => {
                 // `unwrap_or` and its like return their argument, so a `&mut` parameter would get a second name.
-                e.args.iter().for_each(|arg| self.refuse_mutable_reference(arg));
+                if !builtins::only_borrows(&name) {
+                    e.args.iter().for_each(|arg| self.refuse_mutable_reference(arg));
+                }
                 self.shaped(&name, shapes, &e.args, &e.method)
             }
             None => {
@@ -252,21 +254,16 @@ impl Lower<'_> {
             if let ReturnType::Type(arrow, ty) = &e.output {
                 body = lower.ascribe(ty, arrow.spans[0], body);
             }
-            for input in &e.inputs {
-                body = lower.ascribe_parameter(input, body);
+            // The IR keeps the spelling of a parameter's type. The ascription lets the reader resolve an alias in it.
+            for (k, input) in e.inputs.iter().enumerate() {
+                if let Pat::Type(typed) = input {
+                    body = lower.ascribe_variable(&format!("{CLOSURE_PARAMETER}{k}"), &typed.ty, typed.colon_token.span, body);
+                }
             }
             [names(params), body]
         });
         self.floor = floor;
         list("lam", e.span(), parts)
-    }
-
-    /// The IR keeps the spelling of a closure parameter's type. The ascription lets the reader resolve an alias in it.
-    fn ascribe_parameter(&mut self, parameter: &Pat, body: String) -> String {
-        let Pat::Type(typed) = parameter else { return body };
-        let pattern = if let Pat::Reference(reference) = &*typed.pat { &*reference.pat } else { &*typed.pat };
-        let Pat::Ident(name) = pattern else { return body };
-        self.ascribe_variable(&self.name(&name.ident), &typed.ty, typed.colon_token.span, body)
     }
 
     fn closure_parameter(&mut self, pat: &Pat) -> String {

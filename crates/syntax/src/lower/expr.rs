@@ -191,7 +191,12 @@ impl Lower<'_> {
                 "&&"
             }
         };
-        let (left, right) = (self.value(&e.left), self.value(&e.right));
+        // A comparison only borrows its operands.
+        let compares = matches!(symbol, "==" | "!=" | "<" | "<=" | ">" | ">=");
+        let [left, right] = [&*e.left, &*e.right].map(|operand| {
+            let is_part = matches!(self.root(strip(operand)), Some((_, Variable::Part, _)));
+            if compares && is_part { self.read(operand) } else { self.value(operand) }
+        });
         list("op", e.op.span(), [symbol.to_string(), left, right])
     }
 
@@ -238,14 +243,31 @@ impl Lower<'_> {
 
     /// A pattern that `matched` is matched against. The parts of a mutable reference are mutable references.
     pub(super) fn pattern_of(&mut self, pattern: &Pat, matched: &Expr) -> String {
-        let is_mutable = matches!(strip(matched), Expr::Path(_))
-            && matches!(self.root(strip(matched)), Some((_, Variable::Reference | Variable::Part, _)));
-        let mark = self.scope.len();
+        let (is_mutable, mark) = (self.may_be_mutable_reference(matched), self.scope.len());
         let text = self.pattern(pattern);
-        for (_, variable) in self.scope[mark..].iter_mut().filter(|(_, variable)| is_mutable && *variable == Variable::Value) {
-            *variable = Variable::Part;
+        for (name, variable) in self.scope[mark..].iter_mut().filter(|_| is_mutable) {
+            if *variable == Variable::Place && !matches!(strip(matched), Expr::Path(_)) {
+                let message = format!("`{name}` may be a mutable reference to the state");
+                self.errors.add(matched, message, "pass `&*` or `.clone()` of the argument");
+            } else if *variable == Variable::Value {
+                *variable = Variable::Part;
+            }
         }
         text
+    }
+
+    /// Whether `e` is a `&mut` parameter or a part of one, or a call that may return such a part.
+    fn may_be_mutable_reference(&self, e: &Expr) -> bool {
+        struct Finder<'l, 'a>(&'l Lower<'a>, bool);
+        impl syn::visit::Visit<'_> for Finder<'_, '_> {
+            fn visit_expr_call(&mut self, call: &syn::ExprCall) {
+                self.1 |= call.args.iter().any(|arg| matches!(self.0.root(strip(arg)), Some((_, Variable::Part, _))));
+                syn::visit::visit_expr_call(self, call);
+            }
+        }
+        let mut finder = Finder(self, matches!(self.root(strip(e)), Some((_, Variable::Reference | Variable::Part, _))));
+        syn::visit::Visit::visit_expr(&mut finder, e);
+        finder.1
     }
 
     fn arm(&mut self, arm: &Arm, matched: &Expr) -> String {

@@ -25,6 +25,8 @@ pub const OTHER_NUMBERS: [&str; 7] = ["i8", "i16", "i128", "u128", "isize", "f32
 pub const CONTAINERS: [&str; 3] = ["Option", "Set", "Map"];
 /// The suffix of a type whose name has not been resolved.
 pub const UNRESOLVED: char = '?';
+/// The variable of an ascription that stands for a parameter of the enclosing closure; its position follows.
+pub const CLOSURE_PARAMETER: &str = "closure-";
 /// A type that says nothing about integers.
 pub const ANY: &str = "_";
 

@@ -30,6 +30,9 @@ impl<'a> Inference<'a> {
 
     /// The type of the variable that an ascription names. A number is the position of a parameter.
     pub(super) fn ascribed_variable(&self, name: &str) -> Inferred<Ty> {
+        if let Some(ty) = name.strip_prefix("closure-").and_then(|position| self.closure.get(position.parse::<usize>().ok()?)) {
+            return Ok(ty.clone());
+        }
         match name.parse::<usize>().ok().and_then(|position| self.vars.get(position)) {
             Some((_, ty)) => Ok(ty.clone()),
             None => Ok(self.variable(name)?.1),
