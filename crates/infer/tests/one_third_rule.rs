@@ -4,7 +4,7 @@
 
 use heardof_algorithms::OneThirdRule;
 use heardof_core::describe::describe;
-use heardof_core::ir::{Algorithm, ExprNode};
+use heardof_core::ir::{Algorithm, ExprNode, SpecKind};
 use heardof_infer::candidate::source;
 use heardof_infer::{InferError, Report, Settings, infer};
 use heardof_prove::solver::Choice;
@@ -41,6 +41,8 @@ fn agreement_rests_on_a_quorum_and_validity_on_inputs() {
 #[test]
 fn what_does_not_hold_is_not_proved() {
     let mut algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
+    // Written invariants and stages remain goals, and they are false of the changed algorithm.
+    algorithm.specs.retain(|spec| spec.kind == SpecKind::Property);
     // A third of the messages instead of two thirds: two values can both have so many.
     algorithm.rounds[0].update.body.as_mut().expect("it has a text").walk_mut(&mut |e| {
         if e.node == ExprNode::Nat(3) {

@@ -40,7 +40,7 @@ fn check_and_simulate_say_what_they_did_not_cover() {
     let printed: Value = serde_json::from_str(&run(&here, "check unargued.rs -n 2 --json", "").1).expect("it prints JSON");
     let requirements = printed["algorithms"][0]["requirements"].as_array().expect("it lists the requirements");
     let termination = requirements.iter().find(|requirement| requirement["name"] == "termination").expect("termination is among them");
-    assert_eq!((&printed["verdict"], &termination["status"]), (&json!("undecided"), &json!("not covered")));
+    assert_eq!((&printed["verdict"], &termination["verdict"]), (&json!("undecided"), &json!("not covered")));
 }
 
 #[test]

@@ -46,7 +46,7 @@ pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
         let reason = status.reason().map(|reason| reason.to_string());
-        let mut out = json!({ "name": name, "kind": mark(kind), "status": status.word(), "reason": reason });
+        let mut out = json!({ "name": name, "mark": mark(kind), "verdict": status.word(), "reason": reason });
         if let Some((file, at)) = entry.place(name) {
             (out["file"], out["line"], out["column"]) = (json!(file), json!(at.line), json!(at.column));
         }

@@ -191,15 +191,20 @@ struct Pending<'a> {
     at: Pos,
 }
 
+/// The types that the algorithm declares for itself.
+struct OwnTypes {
+    state: Ty,
+    parameters: Ty,
+    request: Ty,
+}
+
 struct Inference<'a> {
     /// The types of the parameters of the closure that was entered last.
     closure: Vec<Ty>,
     solver: Solver,
     structs: BTreeMap<String, Sort>,
     generics: BTreeMap<String, Sort>,
-    state: Ty,
-    parameters: Ty,
-    request: Ty,
+    own: OwnTypes,
     /// The functions that texts may call, by name.
     signatures: BTreeMap<String, Signature>,
     /// Those of them that take `self`.
@@ -273,9 +278,7 @@ impl<'a> Inference<'a> {
             solver,
             structs,
             generics: BTreeMap::new(),
-            state: Ty::of(state),
-            parameters: Ty::of(parameters),
-            request: Ty::of(request),
+            own: OwnTypes { state: Ty::of(state), parameters: Ty::of(parameters), request: Ty::of(request) },
             methods: signatures.keys().cloned().collect(),
             signatures,
             vars: vec![],
@@ -306,16 +309,16 @@ impl<'a> Inference<'a> {
 
     /// Every function, in the order of [`Algorithm::all_functions`].
     fn all(&mut self, a: &'a Algorithm) -> Inferred<()> {
-        let state = self.state.clone();
+        let state = self.own.state.clone();
         self.one(&a.init, vec![Ty::of(&a.input), Ty::Context], state.clone())?;
         if let Some(f) = &a.halted {
             self.one(f, vec![state.clone()], Ty::Bool)?;
         }
         if let Some(f) = &a.coordinator {
-            self.one(f, vec![Ty::Phase, Ty::Nat, self.parameters.clone()], Ty::Pid)?;
+            self.one(f, vec![Ty::Phase, Ty::Nat, self.own.parameters.clone()], Ty::Pid)?;
         }
         if let Some(f) = &a.faults {
-            self.one(f, vec![self.parameters.clone()], Ty::Faults)?;
+            self.one(f, vec![self.own.parameters.clone()], Ty::Faults)?;
         }
         for round in &a.rounds {
             let message = Ty::of(&round.message);
@@ -341,7 +344,7 @@ impl<'a> Inference<'a> {
                     self.unify(&result, &Ty::Bool)?;
                     params
                 }
-                (_, speaks) => spec_parameters(speaks, &self.parameters),
+                (_, speaks) => spec_parameters(speaks, &self.own.parameters),
             };
             self.one(&spec.function, params, Ty::Bool)?;
         }
@@ -432,7 +435,7 @@ impl<'a> Inference<'a> {
                 let (s, i) = (self.expr(s)?, self.expr(i)?);
                 self.unify(&s, &Ty::System)?;
                 self.unify(&i, &Ty::Pid)?;
-                self.state.clone()
+                self.own.state.clone()
             }
             ExprNode::Call(name, args) => {
                 let args = self.args(args)?;

@@ -171,6 +171,11 @@ impl<V: Value> Voting<V> {
     pub fn one_vote(s: &System<Self>) -> bool {
         s.forall(|i| s[i].vote.is_none() || s[i].vote.is(&s[s.coordinator()].x))
     }
+    /// Every process hears the majority that `ready` waits for.
+    #[liveness]
+    pub fn rounds_end(ho: &HeardOf<Self>) -> bool {
+        2 * ho.min_len() > ho.n()
+    }
     /// Everybody hears the coordinator.
     #[liveness(rounds(Lead))]
     pub fn coordinator_is_heard(ho: &HeardOf<Self>) -> bool {

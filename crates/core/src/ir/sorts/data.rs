@@ -27,7 +27,7 @@ impl<'a> Inference<'a> {
     }
 
     pub(super) fn structure(&mut self, name: &str, fields: &'a [(String, Expr)], base: Option<&'a Expr>) -> Inferred<Ty> {
-        let ty = if name == "Self" { self.state.clone() } else { self.named(name)? };
+        let ty = if name == "Self" { self.own.state.clone() } else { self.named(name)? };
         for (field, e) in fields {
             let value = self.expr(e)?;
             let expected = self.field(&ty, field)?;
@@ -130,7 +130,7 @@ impl<'a> Inference<'a> {
             Pat::Or(pats) => self.alternatives(pats, ty),
             Pat::Variant(name, fields) => self.variant_pattern(name, fields, ty),
             Pat::Struct(name, fields) => {
-                let of = if name == "Self" { self.state.clone() } else { self.named(name)? };
+                let of = if name == "Self" { self.own.state.clone() } else { self.named(name)? };
                 self.unify(ty, &of)?;
                 for (field, p) in fields {
                     let sort = self.field(&of, field)?;

@@ -129,7 +129,7 @@ impl<'a> Inference<'a> {
     }
 
     fn fresh_signature(&mut self, function: &Function) -> Signature {
-        let params = function.params.iter().map(|p| if p == "self" { self.state.clone() } else { self.solver.fresh() }).collect();
+        let params = function.params.iter().map(|p| if p == "self" { self.own.state.clone() } else { self.solver.fresh() }).collect();
         Signature { generics: vec![], params, result: self.solver.fresh() }
     }
 

@@ -13,7 +13,7 @@ fn sort_of(text: &str) -> Result<String, String> {
     inference.all(&algorithm).expect("the algorithm itself has sorts");
     let message = Ty::of(&algorithm.rounds[0].message);
     inference.vars = vec![
-        ("p", inference.state.clone()),
+        ("p", inference.own.state.clone()),
         ("mailbox", Ty::Mailbox(Box::new(message))),
         ("ctx", Ty::Context),
         ("s", Ty::System),
