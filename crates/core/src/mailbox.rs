@@ -2,6 +2,7 @@
 
 use crate::value::JoinSemilattice;
 use crate::{Map, Pid, Set};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -226,8 +227,13 @@ impl<M: Clone + Eq> Mailbox<M> {
     }
     /// Some message with the largest key; natively that of the smallest process id.
     pub fn max_by_key<K: Ord>(&self, key: impl Fn(&M) -> K) -> Option<&M> {
-        let largest = self.values().map(&key).max()?;
-        self.some_of(self.values().filter(|m| key(m) == largest))
+        if self.ties.is_none() {
+            return self.values().min_by_key(|m| Reverse(key(m)));
+        }
+        // A key may break ties itself, so a second evaluation could give another value.
+        let keys: Vec<K> = self.values().map(key).collect();
+        let largest = keys.iter().max()?;
+        self.some_of(self.values().zip(&keys).filter(|(_, key)| *key == largest).map(|(m, _)| m))
     }
     /// The most frequent message; the smallest of them if there is a tie. O(n log n).
     pub fn most_often(&self) -> Option<&M>

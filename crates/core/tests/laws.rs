@@ -184,6 +184,19 @@ impl Ord for Counted {
 }
 
 #[test]
+fn max_by_key_finds_a_message_if_the_key_has_ties_itself() {
+    let mut outcomes = BTreeSet::new();
+    let mut script = Some(vec![]);
+    while let Some(choices) = script {
+        let tape = Tape::new(choices);
+        let heard = Pid::all(2).zip([1u8, 3]).collect::<Mailbox<u8>>().with_ties(tape.clone());
+        outcomes.insert(heard.max_by_key(|_| heard.pick(|_| true).copied()).copied());
+        script = tape.next_script();
+    }
+    assert_eq!(outcomes, BTreeSet::from([Some(1), Some(3)]));
+}
+
+#[test]
 fn no_mailbox_function_takes_the_square_of_n() {
     const N: usize = 1024;
     // All different, all equal, few different: each is the worst case of something.
