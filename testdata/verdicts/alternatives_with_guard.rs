@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 1 2
+// expect: check -n 1 => exit 2
 use heardof::prelude::*;
 
 #[derive(State)]

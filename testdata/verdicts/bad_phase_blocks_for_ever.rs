@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 3
 // After a bad first round the second never ends, so no good phase begins.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 3
 // No round ends, so the stage is never reached.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // `ready` panics, and there is no termination to evaluate it for.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 3
 // A process with input false blocks for ever. The safety predicate only restates that.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1
 // A process with input false blocks for ever. The safety predicate only restates that.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1
 // With n < 3 all hear each other and block for ever.
 use heardof::prelude::*;
 

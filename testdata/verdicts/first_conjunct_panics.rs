@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // The first conjunct panics where the second is false.
 use heardof::prelude::*;
 

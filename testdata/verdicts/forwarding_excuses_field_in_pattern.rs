@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // Termination reads a field that is no output, through a pattern.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // Termination is about a field that is no output, so a forwarded output does not establish it.
 use heardof::prelude::*;
 

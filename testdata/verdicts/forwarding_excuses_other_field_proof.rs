@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1
 // Termination is about a field that is no output, so a forwarded output does not establish it.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // A forwarded output names another process.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 --induction => exit 1 2 3
+// expect: check -n 2 --induction => exit 3
 // No input satisfies the constraint, and the invariant is false initially.
 use heardof::prelude::*;
 

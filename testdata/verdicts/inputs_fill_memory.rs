@@ -1,4 +1,4 @@
-// expect: check => exit 0 2 3
+// expect: check => exit 0
 use heardof::prelude::*;
 
 #[derive(State)]

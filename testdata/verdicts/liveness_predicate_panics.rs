@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 2
 // The predicate panics exactly in the states that never terminate.
 use heardof::prelude::*;
 

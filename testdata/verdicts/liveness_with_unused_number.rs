@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 3
+// expect: check -n 2 => exit 1
 use heardof::prelude::*;
 
 #[derive(State)]

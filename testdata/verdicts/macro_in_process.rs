@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 2
 use heardof::prelude::*;
 
 macro_rules! byzantine { () => { fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 1 } } }; }

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0
 // A closure changes its own copy of a part of the message.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0
 // `send` points its parameter at another state.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // `ready` subtracts 1 from the length of an empty mailbox.
 use heardof::prelude::*;
 

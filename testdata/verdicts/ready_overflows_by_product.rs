@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 1
 // The product exceeds 64 bits.
 use heardof::prelude::*;
 

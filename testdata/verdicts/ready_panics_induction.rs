@@ -1,4 +1,4 @@
-// expect: check -n 2 --induction => exit 1 2 3
+// expect: check -n 2 --induction => exit 1
 // `ready` panics in the initial state.
 use heardof::prelude::*;
 

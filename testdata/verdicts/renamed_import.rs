@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2
+// expect: prove => exit 2
 use heardof::prelude::*;
 
 mod a { use heardof::prelude::*; #[pure] pub fn f(b: bool) -> bool { b } #[pure] pub fn g(b: bool) -> bool { !b } }

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 3
 // No run has a second round, so the false claim holds vacuously.
 use heardof::prelude::*;
 

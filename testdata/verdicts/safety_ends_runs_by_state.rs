@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 1 2 3
+// expect: check -n 2 => exit 3
 // No run has a second round; the algorithm never terminates.
 use heardof::prelude::*;
 

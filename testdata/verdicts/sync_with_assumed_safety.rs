@@ -1,4 +1,4 @@
-// expect: check -n 3 => exit 1 2 3
+// expect: check -n 3 => exit 1
 // `Sync` enforces nothing, and waits for a process that a good round need not hear.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1..3 => exit 1 2 3
+// expect: check -n 1..3 => exit 1
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: check -n 3 => exit 1 2 3
+// expect: check -n 3 => exit 1
 // A good round has a majority, `ready` waits for all, and the safety predicate restricts nothing.
 use heardof::prelude::*;
 

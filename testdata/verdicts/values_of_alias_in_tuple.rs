@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 1 2
+// expect: check -n 1 => exit 1
 // The quantifier ranges over `(u8, bool)`.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 2
 // The value 3 occurs as a `u8`.
 use heardof::prelude::*;
 

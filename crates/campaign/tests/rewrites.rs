@@ -15,7 +15,9 @@ fn kept(tool: &Tool, seed: u64) -> Vec<Answer> {
         let again = format!("cargo run --release -p heardof-campaign -- rewrite --seed {seed} --cases 1 --prove-every 1");
         panic!("{difference:?}\n{again}\n{original}\n{rewritten}");
     }
-    if let Verdict::Answers(answers) = before { answers.into_values().collect() } else { vec![] }
+    let Verdict::Answers(answers) = before else { return vec![] };
+    // These two hold even if nothing was proved.
+    answers.into_iter().filter(|(name, _)| name != "coverage" && name != "defined").map(|(_, answer)| answer).collect()
 }
 
 /// One seed of each of the first algorithms.

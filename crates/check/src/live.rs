@@ -145,8 +145,7 @@ impl Liveness {
         // A good phase begins only after the phase before it has ended, good or not.
         for row in (0..explored.states.len()).filter(|_| reach.ready).map(|k| explored.states.row(k)) {
             Halt::poll(stepper)?;
-            let is_inside_phase = !stepper.round(row).is_multiple_of(stepper.rounds);
-            if is_inside_phase && !terminations.is_empty() && stepper.is_deadlocked(row).unwrap_or(false) {
+            if !terminations.is_empty() && stepper.is_deadlocked(row).unwrap_or(false) {
                 for spec in &terminations {
                     if !all_hold(stepper, judge, &[*spec], row, &explored.firsts)? {
                         live.coverage.doubt(*spec, Reason::Deadlock);

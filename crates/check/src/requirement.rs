@@ -128,7 +128,7 @@ pub enum Reason {
     Ready,
     /// The `#[safety]` predicates end every run of some initial configuration, or exclude every round from a state in which `ready` waits.
     RunsEnd,
-    /// `ready` blocks on every heard-of set in a state inside a phase, so no good phase can follow.
+    /// `ready` blocks on every heard-of set in a reachable state, so no good phase can follow.
     Deadlock,
 }
 

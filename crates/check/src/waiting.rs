@@ -28,17 +28,21 @@ impl Stepper<'_> {
         if !ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS) && !ready.effects().contains(Effects::NATIVE)) {
             return Ok(false);
         }
-        let (s, _) = self.situation(row, 0)?;
         let n = self.set.n;
-        if self.speaking(&s).count_ones() as usize != n {
-            return Ok(false);
-        }
-        for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
-            let hearings = self.blocking(p, &s, self.now(row[p.index()])).map_err(|why| StuckAt { process: p, why })?;
-            // The hearings are sorted by their heard-of sets.
-            if hearings.chunk_by(|a, b| a.0 == b.0).count() == 1 << n {
-                return Ok(true);
+        let (mut way, mut ways) = (0, 1);
+        while way < ways {
+            let (s, count) = self.situation(row, way)?;
+            if self.speaking(&s).count_ones() as usize != n {
+                return Ok(false);
             }
+            for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
+                let hearings = self.blocking(p, &s, self.now(row[p.index()])).map_err(|why| StuckAt { process: p, why })?;
+                // The hearings are sorted by their heard-of sets.
+                if hearings.chunk_by(|a, b| a.0 == b.0).count() == 1 << n {
+                    return Ok(true);
+                }
+            }
+            (way, ways) = (way + 1, count);
         }
         Ok(false)
     }

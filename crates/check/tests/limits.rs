@@ -62,7 +62,8 @@ fn an_interrupt_leaves_the_finished_sizes() {
         // A size that the caller did not request is left out with a note.
         let stopped = assessment.incomplete.as_ref().map(|stopped| (stopped.n, stopped.cause.clone()));
         assert_eq!(stopped, options.n.as_ref().map(|_| (3, Cause::Limit(Limit::Memory))));
-        assert_eq!(assessment.holds(), assessment.report.notes.iter().any(|note| note.contains("memory limit was reached: n = 3")));
+        let is_noted = assessment.report.notes.iter().any(|note| note.contains("memory limit was reached: n = 3"));
+        assert_eq!([assessment.holds(), is_noted], [options.n.is_none(); 2]);
         let induced = assess_induction(&machine, &options, monitor).expect("it is covered");
         assert!(!induced.holds() && induced.report.figures.is_empty());
     }

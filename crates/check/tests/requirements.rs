@@ -154,3 +154,15 @@ fn induction_lists_every_function() {
     let sketch = Sketch { fields: ("pub led: bool", "led: ctx.is_coordinator()"), update, specs: &[invariant, led], ..BASE };
     assert_eq!(status(&induce(sketch, 3), "idle"), Status::Violated);
 }
+
+#[test]
+fn a_violated_termination_does_not_decide_another() {
+    let update = "if ctx.is_coordinator() && ctx.round() % 3 == 1 && p.x { p.done = true; }
+                  if ctx.is_coordinator() && ctx.round() % 3 == 2 && !p.x { p.other = true; }";
+    let apart = "#[termination] pub fn apart(s: &System<Self>) -> bool { !(s.exists(|i| s[i].done) && s.exists(|i| s[i].other)) }";
+    let impossible = "#[termination] pub fn impossible(s: &System<Self>) -> bool { s.n() == 0 }";
+    let fields = ("pub x: bool, pub other: bool", "x: input, other: false");
+    let sketch = Sketch { fields, input: "bool", update, specs: &[GOOD, apart, impossible], ..BASE };
+    let assessment = sketch.assess(&Options { phases: Some(1), ..with(3) });
+    assert_eq!([status(&assessment, "impossible"), status(&assessment, "apart")], [Status::Violated, BOUNDED]);
+}

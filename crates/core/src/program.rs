@@ -36,7 +36,7 @@ pub use value::AnyValue;
 
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Speaks};
-use crate::process::{Faults, Progress};
+use crate::process::{Faults, Progress, provided};
 use crate::typed::{Effects, Typed};
 use crate::value::digest_bytes;
 use crate::{Mailbox, Outbox, Phase, Pid};
@@ -131,19 +131,19 @@ impl Program {
     }
 
     fn is_halted(&self, state: &AnyValue) -> Step<bool> {
-        let Some(halted) = &self.halted else { return Ok(false) };
+        let Some(halted) = &self.halted else { return Ok(provided::HALTED) };
         Frame::run(self, Sight { process: Some(state), ..Sight::default() }, |frame| frame.decide(halted, []))
     }
 
     fn coordinator_of(&self, phase: Phase, n: usize, parameters: &AnyValue) -> Step<Pid> {
-        let Some(coordinator) = &self.coordinator else { return Ok(phase.rotate(n)) };
+        let Some(coordinator) = &self.coordinator else { return Ok(provided::coordinator(phase, n)) };
         Frame::run(self, Sight { parameters: Some(parameters), ..Sight::default() }, |frame| {
             parts::pid(&frame.start(coordinator, [AnyValue::phase(phase), AnyValue::nat(n as u64)])?)
         })
     }
 
     fn faults_of(&self, parameters: &AnyValue) -> Step<Faults> {
-        let Some(faults) = &self.faults else { return Ok(Faults::Benign) };
+        let Some(faults) = &self.faults else { return Ok(provided::FAULTS) };
         let answer = Frame::run(self, Sight { parameters: Some(parameters), ..Sight::default() }, |frame| frame.start(faults, []))?;
         answer::faults(&answer).map_or_else(|| wrong("`faults` gives no fault model"), Ok)
     }
@@ -179,7 +179,7 @@ impl Program {
 
     fn ready_in(&self, k: usize, state: &AnyValue, mailbox: &Mailbox<AnyValue>, ctx: &Surroundings) -> Step<Progress> {
         let Some(ready) = &self.rounds[k].ready else {
-            return Ok(if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline });
+            return Ok(provided::ready(mailbox.len(), ctx.n()));
         };
         let answer = Frame::run(self, Sight::of(Some(state), Some(mailbox), ctx), |frame| frame.start(ready, []))?;
         answer::progress(&answer).map_or_else(|| wrong("`ready` gives no answer"), Ok)

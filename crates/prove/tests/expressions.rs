@@ -7,7 +7,6 @@ use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
-use std::path::Path;
 use std::time::Duration;
 
 /// An algorithm whose round changes nothing. Tests insert a claim about a step, and items.
@@ -47,11 +46,7 @@ ITEMS
 fn algorithm(replacements: &[(&str, &str)]) -> Algorithm {
     let defaults = [("FIELD", "u64"), ("BOUND", "Value"), ("METHOD", ""), ("CLAIM", "true"), ("ITEMS", "")];
     let source = replacements.iter().chain(&defaults).fold(SOURCE.to_string(), |source, (from, to)| source.replace(from, to));
-    let problems = include_str!("../../heardof/src/problems.rs");
-    let reading = heardof_reader::read(Path::new("idle.rs"), &|_: &Path| Ok(source.clone().into_bytes()), problems);
-    let mut reading = reading.unwrap_or_else(|error| panic!("{replacements:?}: {error}"));
-    assert!(reading.errors.is_empty(), "{replacements:?}: {:?}", reading.errors);
-    reading.algorithms.remove(0).algorithm
+    super::translation::read_source(&source)
 }
 
 /// The algorithm with this body of `update`, in the text form of the IR. The reader refuses some of these bodies.
@@ -102,6 +97,11 @@ fn claims_have_the_meaning_of_rust() {
         // The conclusion of `implies` is evaluated even if the premise is false, also in a branch that the premise excludes.
         ("u64", "s.forall(|i| implies(s[i].flag, if s[i].flag { true } else { s[i].x - 1 < s[i].x }))", &["defined"]),
         ("u64", "s.forall(|i| !s[i].flag || if s[i].flag { true } else { s[i].x - 1 < s[i].x })", &[]),
+        (
+            "Option<usize>",
+            "s.forall(|i| implies(s[i].x.is_none(), { let q = i.successor(s[i].x.unwrap_or(s.n())); q == q }))",
+            &["defined"],
+        ),
         ("u64", "{ let t = s; t.forall(|i| t[i].x == old[i].x) }", &[]),
         ("u64", "s.forall(|i| { let t = Self { y: s[i].x, ..s[i].clone() }; t.x == t.y && t.flag == s[i].flag })", &[]),
         ("u64", "{ let none: Option<(u64, u64)> = None; if let Some((a, b)) = none { a < b } else { true } }", &[]),
@@ -120,6 +120,8 @@ fn claims_without_a_formula_are_not_covered() {
         ("u64", "Value", "(if s.n() > 1 { old } else { s }).forall(|i| s[i].flag)", "a choice between systems"),
         ("u64", "Value", "s.forall(|i| match (s[i].x, s[i].y) { (0, k) | (k, 0) => k == 0, _ => true })", "alternatives of a pattern"),
         ("u64", "Value", "s.forall(|i| i.index() < s.n())", "`index` is unsupported"),
+        // The divisor is 2 only under the premise, but the conclusion is always evaluated.
+        ("Option<usize>", "Value", "s.forall(|i| implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n()))", "division by a number"),
         // The evaluator also finds the numbers inside `element`.
         (
             "u64",

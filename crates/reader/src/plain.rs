@@ -7,7 +7,7 @@ use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Attribute, Item, ItemImpl, ItemMacro, ItemTrait, Macro, Path};
+use syn::{Attribute, Block, Item, ItemImpl, ItemMacro, ItemTrait, Macro, Path, Stmt, Type, UseTree};
 
 /// What the items without an attribute of the language contain, at any depth.
 #[derive(Default)]
@@ -59,6 +59,21 @@ impl<'ast> Visit<'ast> for Collector<'_> {
         visit::visit_item(self, item);
     }
 
+    fn visit_block(&mut self, block: &'ast Block) {
+        let first = self.plain.impls.len();
+        visit::visit_block(self, block);
+        // The type of an `impl` is later resolved in the module, where the names of this block are not in scope.
+        for item in &self.plain.impls[first..] {
+            if let Type::Path(ty) = &*item.self_ty
+                && let Some(name) = ty.path.segments.first().map(|segment| &segment.ident)
+                && block.stmts.iter().any(|statement| declares_alias(statement, name))
+            {
+                let message = format!("the tools cannot tell which type the local name `{name}` stands for");
+                self.errors.add(name, message, "move the `impl` out of the function");
+            }
+        }
+    }
+
     fn visit_macro(&mut self, call: &'ast Macro) {
         self.plain.calls.push((call.path.clone(), last_name(&call.path) == "include" || has_impl(call.tokens.clone())));
     }
@@ -78,6 +93,24 @@ impl<'ast> Visit<'ast> for Collector<'_> {
                 undecided.into_iter().for_each(|error| self.errors.push(error));
             }
         }
+    }
+}
+
+/// Whether `statement` is a `use` or a `type` that introduces `name`.
+fn declares_alias(statement: &Stmt, name: &Ident) -> bool {
+    fn imports(tree: &UseTree, name: &Ident) -> bool {
+        match tree {
+            UseTree::Path(path) => imports(&path.tree, name),
+            UseTree::Name(import) => import.ident == *name,
+            UseTree::Rename(import) => import.rename == *name,
+            UseTree::Group(group) => group.items.iter().any(|tree| imports(tree, name)),
+            UseTree::Glob(_) => false,
+        }
+    }
+    match statement {
+        Stmt::Item(Item::Type(alias)) => alias.ident == *name,
+        Stmt::Item(Item::Use(import)) => imports(&import.tree, name),
+        _ => false,
     }
 }
 

@@ -72,8 +72,8 @@ impl Batch<'_> {
                     live.coverage.doubt_all(a, is_termination, Reason::OtherViolation);
                 }
                 Folded::Closed(exact, violations) => {
-                    decided = !violations.is_empty() || self.covers_every_renaming(size)?;
-                    broken_stage &= !decided;
+                    decided = self.covers_every_renaming(size)?;
+                    broken_stage &= !decided && violations.is_empty();
                     outcome.violations.extend(violations);
                     live.coverage.merge(&exact.coverage);
                     live.admitted.extend(exact.admitted);

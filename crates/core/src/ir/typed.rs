@@ -4,8 +4,9 @@
 //! tree in which
 //!
 //! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a [`Constructor`];
-//! * each variable has a unique id, so no analysis deals with shadowing; parameters are constant, but for the state in `update`; and `let t = s` of a system, context, mailbox or heard-of
-//!   sets is replaced by `s`;
+//! * each variable has a unique id, so no analysis deals with shadowing;
+//! * parameters are constant, except for the state in `update`;
+//! * `let t = s` of a system, context, mailbox or heard-of sets is replaced by `s`;
 //! * each expression has its type and its [`Effects`], which include those of the functions that it calls.
 //!
 //! For example, `helper(ho)` has the effect [`Effects::COIN`] if the body of `helper` contains `ho.coin(p)`.
@@ -161,26 +162,28 @@ impl Typed {
     }
 
     /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state,
-    /// and does not compare an output with a process.
+    /// and uses a process only to look it up in the system.
     pub fn outputs_decide_termination(&self) -> bool {
         let is_output = |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
         let is_state = |ty: &Ty| self.sort(ty).as_ref() == Some(&self.source.state);
         let names_other_field = |pattern: &Pattern| names_field(pattern, &Ty::of(&self.source.state), &|name| !is_output(name));
         let is_process = |e: &Expr| e.ty == Ty::Pid && e.variable().is_some();
-        let uses_process = |e: &Expr| !matches!(e.node, Node::Index(..) | Node::Call(..)) && e.children().into_iter().any(is_process);
+        let uses_process = |e: &Expr| {
+            let operands = e.children();
+            !operands.first().is_some_and(|first| first.ty == Ty::System) && operands.into_iter().any(is_process)
+        };
         let is_other_field = |e: &Expr| match &e.node {
             Node::Field(of, member) => !is_output(&member.name) && is_state(&of.ty),
             Node::Let(pattern, _) | Node::LetCond(pattern, _) => names_other_field(pattern),
             Node::Match(_, arms) => arms.iter().any(|arm| names_other_field(&arm.pat)),
             Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| names_other_field(pattern)),
             Node::Op(_, left, _) if is_state(&left.ty) => self.source.fields.iter().any(|field| !field.output),
-            Node::Op(..) | Node::Builtin(..) => {
-                e.children().first().is_some_and(|first| matches!(first.ty, Ty::Option(_))) && e.any(&uses_process)
-            }
             _ => false,
         };
         let terminations = self.specs.iter().filter(|spec| spec.kind == SpecKind::Termination).map(|spec| &spec.function);
-        !self.reachable(terminations).into_iter().any(|body| body.any(&is_other_field))
+        let needs_more = |e: &Expr| is_other_field(e) || (!matches!(e.node, Node::Call(..)) && uses_process(e));
+        !terminations.clone().any(|function| function.effects().contains(Effects::NATIVE))
+            && !self.reachable(terminations).into_iter().any(|body| body.any(&needs_more))
     }
 
     /// Whether `ready` can return `Block` in every round.

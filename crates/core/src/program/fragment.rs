@@ -22,7 +22,7 @@ pub struct Fragment {
 }
 
 impl Fragment {
-    /// Compiles `body`. Its free variables are `subjects`, the parameters of a function that `speaks` of systems or heard-of sets, and `values`.
+    /// Compiles `body`. Its free variables are `subjects`, which are systems or heard-of sets, and `values`.
     pub fn new(program: &Program, speaks: Speaks, subjects: &[Variable], values: &[Variable], body: &Expr) -> Self {
         let (mut resolver, _) = Resolver::new(&program.typed);
         let subjects = subjects.iter().zip(subjects_of(speaks).iter().cloned());

@@ -408,7 +408,7 @@ impl<'a> Assembly<'a> {
     }
 }
 
-/// The formula without needless quantifiers, unless that makes it too large.
+/// Eliminates needless quantifiers. Fails if the result is too large.
 fn checked_without_quantifiers(terms: &mut Terms, formula: Term) -> Lowered<Term> {
     let formula = eliminate(terms, formula);
     checked(terms, formula)

@@ -80,7 +80,7 @@ pub(super) struct Eval<'w, 'a> {
     /// Whether what is evaluated has to be defined, or is evaluated for its value only.
     owes: bool,
     /// How many side conditions and branches were skipped. Each skipped branch may contain side conditions.
-    skipped: usize,
+    pub(super) skipped: usize,
     pub(super) obligations: Vec<Obligation>,
     usage: Usage,
 }

@@ -17,7 +17,7 @@ use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Op, Pos};
-use heardof_core::typed::{Expr, IntegerOp, Typed};
+use heardof_core::typed::{Expr, IntegerOp, Node, Typed};
 use std::collections::BTreeMap;
 
 /// The largest number in formulas. Later passes add a few of these and must stay far below 2^63.
@@ -269,6 +269,8 @@ impl<'a> Eval<'_, 'a> {
         let Some(k) = self.constant(divisor).filter(|k| *k > 0) else {
             return trouble(at, "division by a number that is not a positive literal is not linear");
         };
+        // The divisor may be constant only under a premise.
+        self.skipped += usize::from(!matches!(b.node, Node::Nat(_)));
         let mut quotient = self.floor_quotient(dividend, k);
         if is_signed(&word) {
             // Rust rounds towards zero: for a negative dividend, a / k is -(-a / k).

@@ -24,6 +24,8 @@ pub struct Cache {
     imports: BTreeMap<(usize, usize, Space), Option<Meaning>>,
     /// How many are being resolved.
     depth: usize,
+    /// The keys of `imports` that were found to have no meaning, in that order.
+    failed: Vec<(usize, usize, Space)>,
 }
 
 /// What a name resolves to, and why rustc would refuse it.
@@ -260,9 +262,19 @@ impl World<'_> {
         }
         self.resolved.borrow_mut().imports.insert(key, None);
         self.resolved.borrow_mut().depth += 1;
+        let mark = self.resolved.borrow().failed.len();
         let meaning = self.follow(module, *is_absolute, path, space);
-        self.resolved.borrow_mut().depth -= 1;
-        self.resolved.borrow_mut().imports.insert(key, meaning);
+        let mut resolved = self.resolved.borrow_mut();
+        resolved.depth -= 1;
+        resolved.imports.insert(key, meaning);
+        if meaning.is_none() {
+            resolved.failed.push(key);
+        } else {
+            // An import that failed in the meantime may depend on this one, which had no meaning yet.
+            for stale in resolved.failed.split_off(mark) {
+                resolved.imports.remove(&stale);
+            }
+        }
         meaning
     }
 

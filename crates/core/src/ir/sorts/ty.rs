@@ -305,9 +305,6 @@ impl Solver {
 
     /// The sort, if it is fully known and a sort of values.
     pub(super) fn sort(&self, ty: &Ty, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
-        fn is_known(ty: &Ty) -> bool {
-            !matches!(ty, Ty::Var(_)) && ty.children().into_iter().all(is_known)
-        }
-        Some(self.settled(ty)).filter(is_known)?.sort(structs)
+        Some(self.settled(ty)).filter(|ty| !ty.has_unknowns())?.sort(structs)
     }
 }

@@ -77,6 +77,7 @@ impl<'a> Frame<'a> {
                 if mailbox.tape().is_none() {
                     // As compiled code: the first that is found.
                     for ((_, message), index) in mailbox.iter().zip(mailbox.indices()) {
+                        self.count_instance()?;
                         self.put(test.register, index);
                         if self.test(&test.body)? {
                             return Ok(message.clone().some());
@@ -85,6 +86,7 @@ impl<'a> Frame<'a> {
                     return Ok(AnyValue::NONE);
                 }
                 let tested = self.each_message(&mailbox, |frame, index, m| {
+                    frame.count_instance()?;
                     frame.put(test.register, index);
                     Ok((frame.test(&test.body)?, m.clone()))
                 })?;

@@ -2,6 +2,7 @@
 
 use super::{AnyValue, Bare, Frame, Step, elements, pid};
 use crate::Pid;
+use crate::process::provided;
 use crate::program::code::{Code, Domain, Each, Method};
 use crate::program::parts::{phase, ring_size, union};
 use crate::semantics::{caught, of_process};
@@ -108,7 +109,7 @@ impl<'a> Frame<'a> {
     pub(super) fn coordinator_of(&mut self, domain: Domain) -> Step<Pid> {
         let processes = self.processes(domain)?;
         let (phase, n, parameters) = (processes.phase(self.program.rounds.len()), processes.n, processes.parameters);
-        let Some(coordinator) = &self.program.coordinator else { return Ok(phase.rotate(n)) };
+        let Some(coordinator) = &self.program.coordinator else { return Ok(provided::coordinator(phase, n)) };
         let start = self.memory.stack.len();
         self.memory.stack.extend([AnyValue::phase(phase), AnyValue::nat(n as u64)]);
         let outer = self.sight.parameters.replace(parameters);
@@ -119,6 +120,7 @@ impl<'a> Frame<'a> {
 
     /// What a closure makes of the process or message with this index.
     pub(super) fn made_of(&mut self, of: &'a Each<Code>, index: u64) -> Step<AnyValue> {
+        self.count_instance()?;
         self.put(of.register, index);
         self.eval(&of.body)
     }

@@ -1,0 +1,49 @@
+// expect: check -n 1 => exit 2
+// An `impl` in a function names its type through a local alias.
+use heardof::prelude::*;
+#[derive(Data)]
+pub struct W {
+    pub a: bool,
+}
+#[derive(State)]
+pub struct P {
+    pub w: W,
+}
+fn f() {
+    type V = W;
+    impl Drop for V {
+        fn drop(&mut self) {
+            panic!()
+        }
+    }
+}
+#[process]
+impl Process for P {
+    type Input = bool;
+    type Rounds = (A,);
+    fn init(_: bool, _: &Context) -> Self {
+        Self { w: W { a: false } }
+    }
+}
+pub struct A;
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(_: &P, _: &Context) -> Outbox<bool> {
+        broadcast(true)
+    }
+    fn update(p: &mut P, _: &Mailbox<bool>, _: &Context) {
+        p.w = W { a: false };
+    }
+}
+#[spec]
+impl P {
+    #[invariant(always)]
+    pub fn inv(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].w.a)
+    }
+    #[property]
+    pub fn claim(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].w.a)
+    }
+}
