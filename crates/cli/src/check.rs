@@ -4,17 +4,18 @@ mod requirements;
 pub(crate) mod watchdog;
 
 use crate::args;
+use crate::counterexample::{Printer, meant, violation_json};
 use crate::page::story::Story;
 use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_check::options::parameter_values;
-use heardof_check::{Assessment, CheckError, Counterexample, Monitor, Options, Report, Values, Violation, assess, assess_induction};
+use heardof_check::{Assessment, CheckError, Monitor, Options, Report, Values, Violation, assess, assess_induction};
 use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
-use heardof_core::{Bounds, Datum, Pid, Sort};
+use heardof_core::{Bounds, Datum, Sort};
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
@@ -187,7 +188,8 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
     let news = |p: heardof_check::Progress| {
         bar.set_message(format!("{}: n = {}, {} of {} initial configurations", entry.name, p.n, p.done, p.total))
     };
-    let print = |v: &Violation| print_violation(entry, v, &command(entry.argument(), args, v.run.n));
+    let printer = Printer::new(entry, args);
+    let print = |v: &Violation| printer.violation(v, &command(entry.argument(), args, v.run.n));
     let show = |v: &Violation| {
         if !args.json {
             bar.suspend(|| print(v))
@@ -218,7 +220,7 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
     let (seconds, cpu) = (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
     let verdict = requirements::verdict(&assessment, &report.violations);
     if !args.json {
-        print_report(entry, args, &assessment, &shown, seconds, cpu);
+        print_report(entry, args, &assessment, &printer, &shown, seconds, cpu);
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements::text(&assessment);
@@ -305,7 +307,15 @@ fn figures_text(report: &Report) -> String {
 }
 
 /// The report, without the runs that were `shown` before.
-fn print_report(entry: &Entry, args: &args::Check, assessment: &Assessment<Report>, shown: &[Violation], seconds: f64, cpu: Option<f64>) {
+fn print_report(
+    entry: &Entry,
+    args: &args::Check,
+    assessment: &Assessment<Report>,
+    printer: &Printer<'_>,
+    shown: &[Violation],
+    seconds: f64,
+    cpu: Option<f64>,
+) {
     let report = &assessment.report;
     println!("{}", entry.heading());
     if !report.figures.is_empty() {
@@ -315,7 +325,7 @@ fn print_report(entry: &Entry, args: &args::Check, assessment: &Assessment<Repor
     let successors: u128 = report.figures.iter().fold(0, |sum, f| sum.saturating_add(f.successors));
     let rate = cpu.filter(|c| *c > 0.0).map(|c| format!(", {} successors per second and core", grouped((successors as f64 / c) as u128)));
     for violation in report.violations.iter().filter(|violation| !shown.contains(violation)) {
-        print_violation(entry, violation, &command(entry.argument(), args, violation.run.n));
+        printer.violation(violation, &command(entry.argument(), args, violation.run.n));
     }
     print!("{}", requirements::text(assessment));
     let summary = summary(requirements::verdict(assessment, &report.violations), report);
@@ -362,8 +372,9 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         println!("{}: every state that satisfies the invariants, reachable or not, through each round", entry.name);
         print!("{}", table(&rows));
         report.notes.iter().for_each(|note| println!("note: {note}"));
+        let printer = Printer::new(entry, args);
         for violation in &report.violations {
-            print_violation(entry, violation, &command(entry.argument(), args, violation.run.n));
+            printer.violation(violation, &command(entry.argument(), args, violation.run.n));
         }
         println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
     }
@@ -374,114 +385,6 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
     });
     requirements::add_json(&mut result, entry, &assessment);
     Ok((verdict, result))
-}
-
-fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
-    let rounds: Vec<Value> = v
-        .run
-        .rounds
-        .iter()
-        .map(|r| {
-            let heard: Vec<Vec<usize>> = r.heard.iter().map(|h| h.iter().map(|p| p.index()).collect()).collect();
-            let after: Vec<String> = r.after.iter().map(Datum::to_string).collect();
-            let forged = r.forged.iter().enumerate().flat_map(|(to, of)| {
-                of.iter().map(move |(from, m)| json!({ "from": from.index(), "to": to, "message": m.to_string() }))
-            });
-            let forged: Vec<Value> = forged.collect();
-            let requests: Vec<Option<String>> = r.requests.iter().map(|request| request.as_ref().map(Datum::to_string)).collect();
-            json!({ "round": r.number, "name": r.name, "heard": heard, "forged": forged, "coins": r.coins, "requests": requests, "ties": r.ties, "good": r.good, "after": after })
-        })
-        .collect();
-    let mut out = json!({
-        "algorithm": entry.name, "property": v.property, "kind": v.kind, "explanation": v.explanation, "n": v.run.n,
-        "parameters": v.run.parameters.to_string(), "byzantine": v.run.byzantine.iter().map(|p| p.index()).collect::<Vec<_>>(), "inputs": v.run.inputs.iter().map(Datum::to_string).collect::<Vec<_>>(),
-        "before": v.run.before.iter().map(Datum::to_string).collect::<Vec<_>>(), "rounds": rounds, "command": command,
-    });
-    if let Some((file, at)) = entry.place(&v.property) {
-        (out["file"], out["line"], out["column"]) = (json!(file), json!(at.line), json!(at.column));
-    }
-    out
-}
-
-/// What is violated, in the words of its author.
-fn meant(a: &Algorithm, v: &Violation) -> Option<String> {
-    a.specs.iter().find(|s| s.name == v.property && !s.doc.is_empty()).map(|s| format!("“{}”", s.doc.replace('\n', " ")))
-}
-
-/// A violation as a person reads it: what is broken, then a table for each round.
-fn print_violation(entry: &Entry, v: &Violation, command: &str) {
-    println!("\n{} `{}`: {}", v.kind.to_uppercase(), v.property, v.explanation);
-    entry.place(&v.property).into_iter().for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
-    meant(entry.machine.algorithm(), v).into_iter().for_each(|meant| println!("  {meant}"));
-    print!("{}", run_text(entry.machine.algorithm(), &v.run));
-    println!("reproduce: {command}\n");
-}
-
-/// A run: the states at the start, and a table for each round with heard-of sets and states after it.
-pub fn run_text(a: &Algorithm, run: &Counterexample) -> String {
-    if run.before.is_empty() {
-        return String::new();
-    }
-    let mut out = format!("  n = {}", run.n);
-    if run.parameters != Datum::Unit {
-        out += &format!(", {}", run.parameters);
-    }
-    out.push('\n');
-    let mut states = run.before.clone();
-    let mut rows = vec![vec!["process".to_string(), if run.inputs.is_empty() { "before".into() } else { "at the start".into() }]];
-    let byzantine = |p: Pid| run.byzantine.contains(&p);
-    let at_start = |(p, s): (Pid, &Datum)| vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }];
-    rows.extend(Pid::all(run.n).zip(&states).map(at_start));
-    if run.inputs.is_empty() && run.initially != run.before {
-        rows[0].push("initially".into());
-        rows[1..].iter_mut().zip(&run.initially).for_each(|(row, s)| row.push(state_text(s, None)));
-    }
-    out += &indented(&table(&rows));
-    for round in &run.rounds {
-        let k = round.number % a.rounds.len();
-        let phase = round.number / a.rounds.len();
-        let good = if round.good { ", good" } else { "" };
-        out += &format!("  round {} ({}, phase {phase}{good})\n", round.number, a.rounds[k].name);
-        let mut rows = vec![vec!["process".to_string(), "hears".into(), "afterwards".into()]];
-        for p in Pid::all(run.n).filter(|p| !byzantine(*p)) {
-            let i = p.index();
-            let heard: Vec<String> = round.heard[i].iter().map(|q| heard_text(*q, round.forged[i].get(q), byzantine(*q))).collect();
-            let coin = round.coins[i].map_or(String::new(), |c| format!("  coin {c}"));
-            let asked = round.requests[i].as_ref().map_or(String::new(), |request| format!("  asked for {request}"));
-            let ties = if round.ties[i].iter().any(|t| *t > 0) { format!("  ties {:?}", round.ties[i]) } else { String::new() };
-            rows.push(vec![
-                p.to_string(),
-                format!("{{{}}}{coin}{asked}{ties}", heard.join(", ")),
-                state_text(&round.after[i], Some(&states[i])),
-            ]);
-        }
-        out += &indented(&table(&rows));
-        states.clone_from(&round.after);
-    }
-    out
-}
-
-/// `p1`, `p1 (altered to 3)`, `p1 (says 3)`
-fn heard_text(q: Pid, instead: Option<&Datum>, byzantine: bool) -> String {
-    match instead {
-        None => q.to_string(),
-        Some(m) if byzantine => format!("{q} (sends {m})"),
-        Some(m) => format!("{q} (altered to {m})"),
-    }
-}
-
-fn indented(text: &str) -> String {
-    text.lines().map(|line| format!("    {line}\n")).collect()
-}
-
-/// `x: 1, vote: Some(1)*`: fields that changed carry a star.
-fn state_text(state: &Datum, before: Option<&Datum>) -> String {
-    let Datum::Struct(_, names, values) = state else { return state.to_string() };
-    let field = |(name, value): (&&str, &Datum)| {
-        let changed = before.is_some_and(|b| b.field(name) != Some(value));
-        format!("{name}: {value}{}", if changed { "*" } else { "" })
-    };
-    names.iter().zip(values.iter()).map(field).collect::<Vec<_>>().join(", ")
 }
 
 /// User and system time of this process so far, where the system tells.

@@ -12,6 +12,7 @@ mod book;
 mod certify;
 mod check;
 mod cluster;
+mod counterexample;
 mod demo;
 mod gallery;
 mod list;
