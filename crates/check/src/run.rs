@@ -224,16 +224,25 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
     let batch = Batch { machine, text: &text, facts: &facts, options, budget: None, signals, depth: None, unfoldable: false };
     let mut sweep = Sweep::default();
     sweep.run(batch, monitor, options.sizes(machine, &facts, relating)?)?;
-    let Sweep { rows, mut violations, left_out, incomplete, forged } = sweep;
-    let ended_early = options.hurry && !violations.is_empty();
-    let largest = rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
-    let glanced = if violations.is_empty() && options.n.is_none() && incomplete.is_none() { glance(batch, largest) } else { None };
-    let glanced = glanced.map(|(n, found)| {
-        violations.extend(found);
-        format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size")
-    });
+    let largest = sweep.rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
+    sweep.ended_early = options.hurry && !sweep.violations.is_empty();
+    if sweep.violations.is_empty()
+        && options.n.is_none()
+        && sweep.incomplete.is_none()
+        && let Some((n, found)) = glance(batch, largest)
+    {
+        sweep.violations.extend(found);
+        sweep.notes.push(format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size"));
+    }
+    Ok(assessment(batch, sweep))
+}
+
+/// The report and the result for each marked function.
+fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
+    let (a, options) = (batch.machine.algorithm(), batch.options);
+    let Sweep { rows, violations, left_out, incomplete, forged, notes, ended_early } = sweep;
     let (mut report, mut coverage) = assemble(batch, &rows, violations, forged);
-    report.notes.extend(glanced);
+    report.notes.extend(notes);
     report.notes.extend(left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)));
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
@@ -249,7 +258,7 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
     // A vacuous specification is blamed on a list of predicates.
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property.split(", ").any(|blamed| blamed == name));
     let requirements = coverage.requirements(a, violated, skipped);
-    Ok(Assessment { report, requirements, incomplete })
+    Assessment { report, requirements, incomplete }
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of the text leave least room; and that size.
@@ -275,6 +284,9 @@ struct Sweep {
     incomplete: Option<Incomplete>,
     /// The note on forged messages.
     forged: Option<String>,
+    notes: Vec<String>,
+    /// A violation ended a row before it was complete.
+    ended_early: bool,
 }
 
 /// A row that was not finished, and whose absence does not end the check.

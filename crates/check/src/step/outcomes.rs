@@ -233,7 +233,7 @@ impl Stepper<'_> {
         rule_number: u32,
         view: &Viewed<'_>,
     ) -> Result<Rc<Vec<Choice>>, Stuck> {
-        let (local, apart) = (self.now(proc), self.told_apart(s.round)?);
+        let local = self.now(proc);
         let pair = |high: u32, low: u32| u64::from(high) << 32 | u64::from(low);
         let key = [
             pair(rule_number, s.round as u32),
@@ -254,20 +254,37 @@ impl Stepper<'_> {
             self.signals.poll()?;
             for safe in self.safes(mask) {
                 for coin in coins.iter().copied() {
-                    if self.admitted(p, s, (mask, safe), coin, rule, rule_number, view)? {
-                        match self.updates(p, s, local, (mask, safe), coin, apart) {
-                            Ok(found) => {
-                                choices.extend(found.map(|found| Choice { mask, safe, coin, outcomes: found.to_vec(), stuck: None }))
-                            }
-                            Err(why) => choices.push(Choice { mask, safe, coin, outcomes: vec![STUCK], stuck: Some(why) }),
-                        }
-                    }
+                    choices.extend(self.choice(p, s, local, (mask, safe), coin, rule, rule_number, view)?);
                 }
             }
         }
         let choices = Rc::new(choices);
         self.all_choices.insert(key, choices.clone());
         Ok(choices)
+    }
+
+    /// One of the [`choices`](Self::choices) of `p` in the local state `local`; `None` if the rule or the fault model excludes it. Random
+    /// walks call this for single heard-of sets.
+    #[expect(clippy::too_many_arguments, reason = "a process, what it hears and its coin, in a situation and under a rule")]
+    pub fn choice(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        (mask, safe): (u64, u64),
+        coin: Option<bool>,
+        rule: &Rule,
+        rule_number: u32,
+        view: &Viewed<'_>,
+    ) -> Result<Option<Choice>, Stuck> {
+        if !self.admitted(p, s, (mask, safe), coin, rule, rule_number, view)? {
+            return Ok(None);
+        }
+        let apart = self.told_apart(s.round)?;
+        Ok(match self.updates(p, s, local, (mask, safe), coin, apart) {
+            Ok(found) => found.map(|found| Choice { mask, safe, coin, outcomes: found.to_vec(), stuck: None }),
+            Err(why) => Some(Choice { mask, safe, coin, outcomes: vec![STUCK], stuck: Some(why) }),
+        })
     }
 
     #[expect(clippy::too_many_arguments, reason = "a condition on a process, what it hears and its coin, in a situation")]
