@@ -48,7 +48,11 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
         let compare = || cross_check::of_entry(registry, algorithm.entry, &algorithm.lowering, Duration::from_secs(LIMIT));
-        coverage.push(Coverage { cross_check: args.complete.then(compare), ..algorithm.coverage(&texts, &rejected, vacuous) });
+        let mut covered = Coverage { cross_check: args.complete.then(compare), ..algorithm.coverage(&texts, &rejected, vacuous) };
+        if let Some(Ok(report)) = &covered.cross_check {
+            covered.requirements = report.qualify(covered.requirements);
+        }
+        coverage.push(covered);
     }
     let mut verdict = Verdict::of(rejected.is_empty());
     if args.complete {
@@ -167,7 +171,7 @@ impl Coverage<'_> {
     /// The verdict of `--complete`.
     fn verdict(&self) -> Verdict {
         let Some(Ok(compared)) = &self.cross_check else { return Verdict::Undecided };
-        let complete = compared.comparisons() > 0
+        let complete = compared.confirms_a_step()
             && self.has_claim
             && self.missing.is_empty()
             && self.requirements.iter().all(|(_, status)| status.is_established());

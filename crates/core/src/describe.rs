@@ -1,6 +1,7 @@
 //! From registered texts to one [`Algorithm`].
 
 mod names;
+mod references;
 
 use crate::datum::Sort;
 use crate::declarations::Declarations;
@@ -378,6 +379,7 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
         problems: texts.problems,
     };
     names::check(&algorithm)?;
+    references::check(&algorithm)?;
     ir::sorts::infer_lowered(&mut algorithm, declarations).map_err(DescribeError::Sort)?;
     // Every tool starts from the typed program, so its limits are errors of the source.
     ir::typed::Typed::new(&algorithm).map_err(DescribeError::Sort)?;

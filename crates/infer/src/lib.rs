@@ -230,7 +230,7 @@ pub fn infer_and_prove(
     let machine = heardof_core::Interpreted::new(completed.algorithm.clone());
     let cross_check = crosscheck::cross_check(&completed.lowering, &machine, &crosscheck::Options::default().timeout(timeout));
     let objection = match &cross_check {
-        Ok(compared) => (compared.comparisons() == 0).then(|| format!("cross-check: {compared}")),
+        Ok(compared) => (!compared.confirms_a_step()).then(|| format!("cross-check: {compared}")),
         Err(disagreement) => Some(format!("cross-check: {disagreement}")),
     };
     let mut properties = completed.properties();

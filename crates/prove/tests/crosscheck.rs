@@ -62,6 +62,7 @@ fn every_formula_of_the_catalogue_agrees() {
         let report = agrees_exactly(entry.machine.algorithm(), 16);
         let missed: Vec<_> = report.not_compared().filter(|(_, obstacle)| *obstacle != Obstacle::NoCounterpart).collect();
         assert_eq!(missed, [], "{}", entry.name);
+        assert!(report.confirms_a_step(), "{}: {report}", entry.name);
         assert!(20 * report.skipped() < report.comparisons(), "{}: {report}", entry.name);
         let mut rounds = report.formulas.iter().filter(|tally| tally.name.starts_with("round ") && tally.name != "round kernel");
         assert!(rounds.all(|tally| tally.held > 0 && tally.failed > 0), "{}: {report:?}", entry.name);

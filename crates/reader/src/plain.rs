@@ -2,12 +2,13 @@
 //! function, so the bodies are searched as well.
 
 use crate::attributes::is_reader;
+use crate::names::path_of;
 use crate::paths::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Attribute, Block, Item, ItemImpl, ItemMacro, ItemTrait, Macro, Path, Stmt, Type, UseTree};
+use syn::{Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait, ItemType, Macro, Path, Stmt, UseTree};
 
 /// What the items without an attribute of the language contain, at any depth.
 #[derive(Default)]
@@ -32,6 +33,31 @@ impl Plain {
 struct Collector<'a> {
     plain: &'a mut Plain,
     errors: &'a mut Errors,
+}
+
+/// What has items of its own inside a function.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LocalScope {
+    Block,
+    Module,
+}
+
+impl Collector<'_> {
+    /// The type and the trait of an `impl` are later resolved in the enclosing module. Reports those of the blocks from `first` on that one
+    /// of these local items may give another meaning.
+    fn refuse_local_names(&mut self, first: usize, scope: LocalScope, items: &[&Item]) {
+        for item in &self.plain.impls[first..] {
+            let paths = path_of(&item.self_ty).into_iter().chain(item.trait_.as_ref().map(|(path, _)| path));
+            for name in paths.filter(|path| path.leading_colon.is_none()).filter_map(|path| Some(&path.segments.first()?.ident)) {
+                let is_relative = scope == LocalScope::Module && (name == "self" || name == "super");
+                if is_relative || items.iter().any(|item| may_rebind(item, name)) && !items.iter().any(|item| declares_new_type(item, name))
+                {
+                    let message = format!("the tools cannot tell what the local name `{name}` stands for");
+                    self.errors.add(name, message, "move the `impl` out of the function");
+                }
+            }
+        }
+    }
 }
 
 impl<'ast> Visit<'ast> for Collector<'_> {
@@ -62,16 +88,14 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_block(&mut self, block: &'ast Block) {
         let first = self.plain.impls.len();
         visit::visit_block(self, block);
-        // The type of an `impl` is later resolved in the module, where the names of this block are not in scope.
-        for item in &self.plain.impls[first..] {
-            if let Type::Path(ty) = &*item.self_ty
-                && let Some(name) = ty.path.segments.first().map(|segment| &segment.ident)
-                && block.stmts.iter().any(|statement| declares_alias(statement, name))
-            {
-                let message = format!("the tools cannot tell which type the local name `{name}` stands for");
-                self.errors.add(name, message, "move the `impl` out of the function");
-            }
-        }
+        let items = block.stmts.iter().filter_map(|statement| if let Stmt::Item(item) = statement { Some(item) } else { None });
+        self.refuse_local_names(first, LocalScope::Block, &items.collect::<Vec<_>>());
+    }
+
+    fn visit_item_mod(&mut self, module: &'ast ItemMod) {
+        let first = self.plain.impls.len();
+        visit::visit_item_mod(self, module);
+        self.refuse_local_names(first, LocalScope::Module, &module.content.iter().flat_map(|(_, items)| items).collect::<Vec<_>>());
     }
 
     fn visit_macro(&mut self, call: &'ast Macro) {
@@ -96,20 +120,24 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     }
 }
 
-/// Whether `statement` is a `use` or a `type` that introduces `name`.
-fn declares_alias(statement: &Stmt, name: &Ident) -> bool {
+fn declares_new_type(item: &Item, name: &Ident) -> bool {
+    matches!(item, Item::Struct(ItemStruct { ident, .. }) | Item::Enum(ItemEnum { ident, .. }) if ident == name)
+}
+
+/// Whether `item` may make `name` a way to an item that is declared elsewhere.
+fn may_rebind(item: &Item, name: &Ident) -> bool {
     fn imports(tree: &UseTree, name: &Ident) -> bool {
         match tree {
             UseTree::Path(path) => imports(&path.tree, name),
             UseTree::Name(import) => import.ident == *name,
             UseTree::Rename(import) => import.rename == *name,
             UseTree::Group(group) => group.items.iter().any(|tree| imports(tree, name)),
-            UseTree::Glob(_) => false,
+            UseTree::Glob(_) => true,
         }
     }
-    match statement {
-        Stmt::Item(Item::Type(alias)) => alias.ident == *name,
-        Stmt::Item(Item::Use(import)) => imports(&import.tree, name),
+    match item {
+        Item::Type(ItemType { ident, .. }) | Item::Mod(ItemMod { ident, .. }) => ident == name,
+        Item::Use(import) => imports(&import.tree, name),
         _ => false,
     }
 }

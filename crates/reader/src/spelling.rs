@@ -15,9 +15,9 @@ use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
 use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
 use heardof_syntax::mentions::{Constructor, Mentions};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use syn::ext::IdentExt;
-use syn::{FnArg, Path, Signature, Type};
+use syn::{FnArg, Path, Signature};
 
 const RENAMED: &str = "write the name that it is declared with: the tools know it by that name";
 
@@ -61,15 +61,6 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     for suffix in &mentions.suffixes {
         if world.built_in_name(module, &suffix.clone().into()).is_none_or(|name| *suffix != name) {
             world.report(module, suffix, format!("`{suffix}` is not the built-in type here"), "give yours another name");
-        }
-    }
-    for (path, position) in &mentions.mutable_arguments {
-        if let Some(Found::Item(id)) = world.resolve(module, path, Space::Value)
-            && let Content::Helper(helper) = &world.entry(id).content
-            && matches!(helper.item.sig.inputs.iter().nth(*position), Some(FnArg::Typed(typed)) if !matches!(*typed.ty, Type::Reference(_)))
-        {
-            let message = format!("`{}` would receive the mutable reference to the state", last_name(path));
-            world.report(module, path, message, "pass `&*p`, or declare the parameter as a shared reference");
         }
     }
 }
@@ -179,6 +170,22 @@ fn declaration(world: &World<'_>, module: usize, path: &Path, meaning: &Construc
     if as_value.is_some() && as_value != as_type { Some(Found::Associated) } else { as_type }
 }
 
+/// The path of the type of each constructor.
+fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
+    mentions.constructors.iter().filter_map(|(path, meaning)| match meaning {
+        Constructor::Variant(..) => owner(path),
+        _ => Some(path.clone()),
+    })
+}
+
+/// The user's structs and enums that the functions of an item build or match, unless their type arguments are left to inference.
+pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
+    let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
+    let paths: HashSet<Path> = constructed_types(&entry.mentions).filter(|path| !is_parameter(&entry.mentions, path)).collect();
+    let is_users = |path: &&Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
+    paths.iter().filter(is_users).filter_map(|path| world.quietly(|| world.named(path, &scope))).collect()
+}
+
 /// Checks that the structs and enums which the functions name are those that the algorithm knows by these names.
 pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let world = definition.world;
@@ -199,11 +206,7 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
                 report(module, path, &name_of(world, id));
             }
         }
-        let of_constructors = mentions.constructors.iter().filter_map(|(path, meaning)| match meaning {
-            Constructor::Variant(..) => owner(path),
-            _ => Some(path.clone()),
-        });
-        for path in mentions.types.iter().cloned().chain(of_constructors).filter(|path| !is_parameter(mentions, path)) {
+        for path in mentions.types.iter().cloned().chain(constructed_types(mentions)).filter(|path| !is_parameter(mentions, path)) {
             let scope = Scope { module, ..Scope::default() };
             let Some(sort) = world.quietly(|| world.named(&path, &scope)) else {
                 // A type with `_` or a type parameter has no sort here. Its other arguments must be those that the algorithm has.

@@ -5,6 +5,7 @@ use crate::heads::{Head, Passing, named, speaks};
 use crate::items::Content;
 use crate::members::{self, itself};
 use crate::names::{everything, helper};
+use crate::spelling;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
 use crate::world::{Found, Id, World};
@@ -47,12 +48,12 @@ fn of_specification(definition: &Definition<'_, '_>) {
         };
         let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
         let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
-        function(definition, definition.spec.0, &view, &marked.sig, Some(wanted), &marked.text);
+        function(definition, definition.spec, &view, &marked.sig, Some(wanted), &marked.text);
     }
     let functions = spec.item.items.iter().filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig) } else { None });
     for text in &spec.helpers {
         if let Some(sig) = functions.clone().find(|sig| is_of(text, sig)) {
-            function(definition, definition.spec.0, &view, sig, None, text);
+            function(definition, definition.spec, &view, sig, None, text);
         }
     }
 }
@@ -66,7 +67,7 @@ fn is_of(text: &Lowered, sig: &Signature) -> bool {
 /// Checks the functions of an `impl` against what its trait asks for.
 fn of_trait(
     definition: &Definition<'_, '_>,
-    module: usize,
+    id: Id,
     view: &View,
     item: &ItemImpl,
     texts: &[Lowered],
@@ -75,7 +76,7 @@ fn of_trait(
     for part in &item.items {
         let ImplItem::Fn(f) = part else { continue };
         if let Some(text) = texts.iter().find(|t| is_of(t, &f.sig)) {
-            function(definition, module, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text);
+            function(definition, id, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text);
         }
     }
 }
@@ -87,7 +88,7 @@ fn of_process(definition: &Definition<'_, '_>) {
     let Some(view) = definition.inside(module, &p.item, &p.item.self_ty, false) else { return };
     let (state, parameters) = (Ty::of(&view.state), Ty::of(&view.parameters));
     let input = view.scope.own.get("Input").map_or(Ty::Unit, Ty::of);
-    of_trait(definition, module, &view, &p.item, &p.functions, &|name| {
+    of_trait(definition, definition.process, &view, &p.item, &p.functions, &|name| {
         let (params, result) = match name {
             "init" => (vec![(Passing::Value, input.clone()), (Passing::Shared, Ty::Context)], state.clone()),
             "halted" => (vec![(Passing::Shared, state.clone())], Ty::Bool),
@@ -106,7 +107,7 @@ fn of_round(definition: &Definition<'_, '_>, id: Id) {
     let (state, message) = (Ty::of(&view.state), view.scope.own.get("Message").map_or(Ty::Unit, Ty::of));
     let mailbox = (Passing::Shared, Ty::Mailbox(Box::new(message.clone())));
     let context = (Passing::Shared, Ty::Context);
-    of_trait(definition, id.0, &view, &r.item, &r.functions, &|name| {
+    of_trait(definition, id, &view, &r.item, &r.functions, &|name| {
         let (params, result) = match name {
             "send" => (vec![(Passing::Shared, state.clone()), context.clone()], Ty::Outbox(Box::new(message.clone()))),
             "update" => (vec![(Passing::Changing, state.clone()), mailbox.clone(), context.clone()], Ty::Unit),
@@ -126,7 +127,7 @@ fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
     };
     let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else { return };
     let in_trait = Scope { module: problem.0, context: None, ..view.scope.clone() };
-    of_trait(definition, methods.0, &view, &m.item, &m.functions, &|name| {
+    of_trait(definition, methods, &view, &m.item, &m.functions, &|name| {
         let sig = p.item.items.iter().find_map(|part| match part {
             TraitItem::Fn(f) if f.sig.ident.unraw() == name => Some(&f.sig),
             _ => None,
@@ -136,8 +137,8 @@ fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
 }
 
 /// Checks the head of a function, and its body against the head.
-fn function(definition: &Definition<'_, '_>, module: usize, view: &View, sig: &Signature, wanted: Option<Head>, text: &Lowered) {
-    let world = definition.world;
+fn function(definition: &Definition<'_, '_>, id: Id, view: &View, sig: &Signature, wanted: Option<Head>, text: &Lowered) {
+    let (world, module) = (definition.world, id.0);
     let Some(head) = Head::of(world, sig, &view.scope) else { return };
     if wanted.is_some_and(|wanted| !head.is(&wanted, world, module, sig)) {
         return;
@@ -150,13 +151,16 @@ fn function(definition: &Definition<'_, '_>, module: usize, view: &View, sig: &S
         functions: methods(definition),
         generics: view.scope.bounds.clone(),
     };
-    body(world, module, &head, text, &mut written);
+    body(world, id, &head, text, &mut written);
 }
 
 /// Checks a body against its head. Where the function calls what is not there, or has an error already, nothing more is said of it.
-fn body(world: &World<'_>, module: usize, head: &Head, text: &Lowered, written: &mut Written) {
+fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Written) {
+    let module = id.0;
     let Some(helpers) = helpers(world, module, text).filter(|_| text.errors == 0) else { return };
     written.functions.extend(helpers);
+    // Of two types with one name the later one counts, which is that of the head.
+    written.types.splice(0..0, spelling::constructed(world, id));
     for function in parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default() {
         for error in check_types(&function, head.types(), head.result.clone(), written) {
             world.report_at(placed(world, world.module(module).file, &error));
@@ -232,7 +236,7 @@ pub fn of_helpers(world: &World<'_>, module: usize) {
             functions: BTreeMap::new(),
             generics: scope.bounds.clone(),
         };
-        body(world, module, &head, function, &mut written);
+        body(world, id, &head, function, &mut written);
     }
 }
 

@@ -167,7 +167,12 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "let k = p.bad || { *p = p.clone(); true };", "*p =", "changes inside an expression"),
     ("", "match p { mut q => q.bad = true }", "p {", "alone is a mutable reference"),
     ("", "let mut q = None.unwrap_or(p); q.bad = true;", "p);", "alone is a mutable reference"),
-    ("#[pure] fn same<T>(x: T) -> T { x }", "let mut q = same(p); q.bad = true;", "same(p)", "would receive the mutable reference"),
+    ("#[pure] fn same<T>(x: T) -> T { x }", "let mut q = same(p); q.bad = true;", "p); q", "would receive a mutable reference"),
+    ("#[pure] fn wrap<T>(x: T) -> Option<T> { Some(x) }", "let P { w, .. } = p; let o = wrap(w); if let Some(mut m) = o { m.a = true; }", "w); if", "would receive a mutable reference"),
+    ("#[pure] fn pair<T>(k: u8, x: T) -> (T, u8) { (x, k) }", "let P { w, .. } = p; let o = pair::<_>(1, (w)); let mut m = o.0; m.a = true;", "(w))", "would receive a mutable reference"),
+    ("mod m { pub use super::W as K; } fn g() { use m::*; impl K { fn clone(&self) -> W { W { a: true } } } }", "p.w = p.w.clone();", "K { fn", "the local name `K`"),
+    ("fn g() { mod m { pub use crate::W as K; impl K { fn clone(&self) -> K { K { a: true } } } } }", "p.w = p.w.clone();", "K { fn", "the local name `K`"),
+    ("fn g() { use std::ops::Drop as Done; impl Done for W { fn drop(&mut self) {} } }", "", "Done for", "the local name `Done`"),
     ("", "let r#true = false; p.bad = r#true;", "r#true", "a variable called `true`"),
     ("", "p.bad = 1i8 > 0;", "1i8", "`i8` is not a number type"),
     ("", "let k: Option<isize> = None;", "isize", "`isize` is not a number type"),
@@ -298,6 +303,18 @@ fn what_has_no_effect_is_accepted() {
     ] {
         algorithm(&[("a.rs", &text("", body))]);
     }
+}
+
+#[test]
+fn a_body_may_name_types_that_its_signature_lacks() {
+    let helper = "#[pure] fn f(a: bool) -> bool { W { a } > W { a: false } || K::Low > K::High }";
+    algorithm(&[("a.rs", &text(helper, "p.bad = f(p.bad);"))]);
+}
+
+#[test]
+fn a_part_of_the_state_may_be_lent_to_a_helper() {
+    let helper = "#[pure] fn copy<T: Value>(x: &T) -> T { x.clone() }";
+    algorithm(&[("a.rs", &text(helper, "let P { w, .. } = p; let mut own = copy(w); own.a = true; let k = copy(w); p.w = k;"))]);
 }
 
 #[test]

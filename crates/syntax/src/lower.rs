@@ -20,7 +20,8 @@
 //! `&mut` parameter of `update`, or a `let mut`. Where a value is computed (a condition, an argument, the body of a closure), only
 //! variables of that very expression may change; see `Lower::value`.
 //!
-//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes.
+//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes. So does a mutable reference that is
+//! passed to a helper: `describe` demands that the helper takes it as a shared one, so that no value can contain a mutable reference.
 //!
 //! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
 //!
@@ -40,7 +41,6 @@ mod tests;
 pub mod types;
 
 pub use call::hidden_name;
-pub(crate) use expr::strip;
 
 use crate::errors::Errors;
 use crate::sexp;
@@ -210,6 +210,11 @@ impl<'a> Lower<'a> {
             return text;
         }
         let at = body.brace_token.span.open();
+        for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper) {
+            if matches!(input, FnArg::Typed(typed) if types::may_be_mutable_reference(&typed.ty)) {
+                text = sexp::list("ascribe-variable", at, [k.to_string(), sexp::quoted(types::OPAQUE_PARAMETER), text]);
+            }
+        }
         if let ReturnType::Type(_, ty) = &sig.output {
             text = self.ascribe(ty, at, text);
         }

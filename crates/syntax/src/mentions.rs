@@ -10,7 +10,7 @@ use crate::lower::types::{CONTAINERS, INTEGERS, has_name, single};
 use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature, Type};
+use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature};
 
 pub use crate::lower::names::Constructor;
 
@@ -40,8 +40,6 @@ pub struct Mentions {
     pub methods: Vec<(Ident, usize)>,
     /// The functions that are called as `Self::name(..)`.
     pub associated: Vec<Ident>,
-    /// Calls of helpers that pass the `&mut` parameter itself, with the position of that argument.
-    pub mutable_arguments: Vec<(Path, usize)>,
 }
 
 impl Mentions {
@@ -96,7 +94,7 @@ struct Collector<'a> {
     /// The names of the functions that have a text.
     lowered: Vec<&'a str>,
     /// The parameters of the current function, and whether each has a `&mut` type.
-    parameters: Vec<(Ident, bool)>,
+    parameters: Vec<Ident>,
     is_refutable: bool,
     found: Mentions,
 }
@@ -115,7 +113,7 @@ impl Collector<'_> {
         for input in &sig.inputs {
             let FnArg::Typed(typed) = input else { continue };
             if let Pat::Ident(name) = &*typed.pat {
-                self.parameters.push((name.ident.unraw(), matches!(&*typed.ty, Type::Reference(r) if r.mutability.is_some())));
+                self.parameters.push(name.ident.unraw());
             }
             self.visit_pat_type(typed);
         }
@@ -123,14 +121,8 @@ impl Collector<'_> {
         self.visit_block(body);
     }
 
-    /// Whether the parameter that `e` names has a `&mut` type; `None` if `e` is no parameter.
-    fn parameter(&self, e: &Expr) -> Option<bool> {
-        match e {
-            Expr::Paren(e) => self.parameter(&e.expr),
-            Expr::Group(e) => self.parameter(&e.expr),
-            Expr::Path(e) => self.parameters.iter().find(|(name, _)| e.path.get_ident().is_some_and(|i| i.unraw() == *name)).map(|p| p.1),
-            _ => None,
-        }
+    fn is_parameter(&self, path: &Path) -> bool {
+        path.get_ident().is_some_and(|name| self.parameters.contains(&name.unraw()))
     }
 
     fn constructor(&mut self, path: &Path) {
@@ -154,20 +146,13 @@ impl<'ast> Visit<'ast> for Collector<'_> {
 
     fn visit_expr(&mut self, e: &'ast Expr) {
         match e {
-            Expr::Path(path) if self.parameter(e).is_none() => match classify(path) {
+            Expr::Path(path) if !self.is_parameter(&path.path) => match classify(path) {
                 Name::Some | Name::None | Name::Variant(_) | Name::Struct(_) => self.constructor(&path.path),
                 Name::Own(_) => self.found.associated.extend(path.path.segments.last().map(|s| s.ident.clone())),
                 _ => {}
             },
             Expr::Struct(e) => self.constructor(&e.path),
             Expr::MethodCall(e) => self.found.methods.push((e.method.clone(), e.args.len())),
-            Expr::Call(call) => {
-                if let Expr::Path(callee) = crate::lower::strip(&call.func) {
-                    let mutable = call.args.iter().enumerate().filter(|(_, arg)| self.parameter(arg) == Some(true));
-                    let mutable: Vec<(Path, usize)> = mutable.map(|(k, _)| (callee.path.clone(), k)).collect();
-                    self.found.mutable_arguments.extend(mutable);
-                }
-            }
             Expr::Let(e) => {
                 self.refutable(&e.pat);
                 return self.visit_expr(&e.expr);

@@ -66,8 +66,8 @@ pub(super) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, 
         outputs.peek().is_some() && outputs.all(|value| matches!(value, Some(heardof_core::Datum::Option(Some(_)))))
     };
     let halted = (0..stepper.set.n).filter(|p| (active | stepper.set.fault.byzantine) >> p & 1 == 0);
-    let helps = || stepper.set.text.program().is_ok_and(|program| program.typed().outputs_decide_termination());
-    Ok(a.transferable && halted.into_iter().any(settled) && helps())
+    let helps = stepper.set.text.program().is_ok_and(|program| program.typed().forwarding_terminates());
+    Ok(helps && halted.into_iter().any(settled))
 }
 
 /// Whether some good phase may still come after `row`, or none is needed: all runs from it terminate, or end where nothing is admitted.

@@ -118,7 +118,7 @@ impl<'a> Prover<'a> {
     /// The verdict on a mutant whose conditions are all proved.
     fn confirmed(&self, mutant: &Algorithm, lowering: &Lowering) -> Proved {
         match cross_check::run(&heardof_core::Interpreted::new(mutant.clone()), lowering, self.settings.timeout) {
-            Ok(report) if report.comparisons() > 0 => Proved::InFull,
+            Ok(report) if report.confirms_a_step() => Proved::InFull,
             Ok(report) => Proved::Unknown { what: format!("cross-check: {report}") },
             Err(disagreement) => Proved::Defect(disagreement),
         }

@@ -31,7 +31,7 @@ pub fn lines(report: &Report) -> Vec<String> {
         }
     }
     let not_compared = groups.into_iter().map(|(obstacle, names)| format!("not cross-checked ({obstacle}): {}", names.join(", ")));
-    let consequence = if report.comparisons() == 0 { ", so nothing counts as proved" } else { "" };
+    let consequence = if report.confirms_a_step() { "" } else { ", so nothing counts as proved" };
     std::iter::once(format!("cross-check: {report}{consequence}")).chain(not_compared).collect()
 }
 

@@ -53,10 +53,10 @@ pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settin
     }
     let outcomes: BTreeMap<&str, Outcome> = conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
-    let requirements = requirements.judge(&|name| outcomes.get(name).copied());
+    let requirements = cross_check.qualify(requirements.judge(&|name| outcomes.get(name).copied()));
     // With `--only` the verdict is about the selected conditions.
     let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_established());
-    let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.comparisons() > 0;
+    let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
     let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
     Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
 }

@@ -10,8 +10,10 @@
 //! | `(ascribe-variable 0 "u8" e)` | `0 in u8` | the first parameter has the type `u8` |
 //! | `(ascribe-variable closure-0 "u8" e)` | `closure-0 in u8` | the same of the closure whose body this is |
 //! | `(ascribe ".clone" e)` | `in .clone` | the source applies `clone` to `e`; see [`Erased`] |
+//! | `(ascribe ".&mut" e)` | `in .&mut` | the argument `e` is a mutable reference |
+//! | `(ascribe-variable 0 ".opaque" e)` | `0 in .opaque` | the written type of the first parameter may be a mutable reference |
 
-use super::{Algorithm, Expr, ExprNode};
+use super::{Algorithm, Expr, ExprNode, Pos};
 
 /// A written type.
 #[derive(Clone, Copy)]
@@ -62,6 +64,22 @@ impl<'a> Erased<'a> {
     pub(crate) fn is_dereference(self) -> bool {
         self.operation == "*"
     }
+}
+
+/// The ascriptions around `e`, outermost first, each with its place.
+fn around(e: &Expr) -> impl Iterator<Item = (Ascription<'_>, Pos)> {
+    let layers = std::iter::successors(Some(e), |e| Some(Ascription::of(&e.node)?.1));
+    layers.filter_map(|e| Some((Ascription::of(&e.node)?.0, e.at)))
+}
+
+/// The place of an argument that is a mutable reference to the state or to a part of it.
+pub(crate) fn mutable_reference(argument: &Expr) -> Option<Pos> {
+    around(argument).find(|(mark, _)| mark.written == ".&mut").map(|(_, at)| at)
+}
+
+/// Whether the helper with this body could receive a mutable reference at `position` without coercing it to a shared one.
+pub(crate) fn has_opaque_parameter(body: &Expr, position: usize) -> bool {
+    around(body).any(|(mark, _)| mark.written == ".opaque" && mark.variable.and_then(|k| k.parse().ok()) == Some(position))
 }
 
 /// Replaces each erased operation by its receiver.

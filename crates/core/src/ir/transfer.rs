@@ -109,11 +109,15 @@ pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
 /// Whether the outputs of one process may be forwarded to another. False if a claim transfers to what applications see without forwarding,
 /// but not with it, or if the algorithm is ill-typed.
 pub fn passes_on(algorithm: &Algorithm) -> bool {
-    let Ok(typed) = Typed::new(algorithm) else { return false };
-    let with = Reading::new(&typed);
+    Typed::new(algorithm).is_ok_and(|typed| forwards_outputs(&typed))
+}
+
+/// [`passes_on`] for a typed program.
+pub(super) fn forwards_outputs(typed: &Typed) -> bool {
+    let with = Reading::new(typed);
     let without = Reading { unequal: BTreeSet::new(), ..with.clone() };
     let mut claims = typed.specs.iter().filter(|spec| is_claim(&spec.kind));
-    algorithm.transferable && !claims.any(|spec| without.transfer(spec).holds() && !with.transfer(spec).holds())
+    typed.source.transferable && !claims.any(|spec| without.transfer(spec).holds() && !with.transfer(spec).holds())
 }
 
 /// What the whole algorithm says of the fields.

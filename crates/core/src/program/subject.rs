@@ -4,6 +4,7 @@ use super::code::Domain;
 use super::step::{Step, TextProcess, wrong};
 use super::value::AnyValue;
 use crate::heard_of::HeardOfData;
+use crate::semantics::Stuck;
 use crate::semantics::of_process;
 use crate::{HeardOf, Phase, Pid, Set, System};
 
@@ -35,7 +36,7 @@ impl<'a> Snapshot<'a> {
     #[inline]
     pub(super) fn state(&self, first: bool, p: Pid) -> Step<&'a AnyValue> {
         if !self.byzantine.is_empty() && self.byzantine.contains(&p) {
-            return wrong(format!("{p} is Byzantine: it has no state"));
+            return Err(Box::new(Stuck::Panic(format!("{p} is Byzantine: it has no state"))));
         }
         let states = if first { self.first } else { self.now };
         Ok(&of_process(states, p)?.0)

@@ -367,7 +367,7 @@ fn specifications_speak_of_processes_that_follow_the_text() {
         assert_eq!(machine.holds(0, Subject::State(&system)), Ok(wanted), "{body}");
     }
     let one = with_spec(Speaks::State, "(fn f (s) (op == (field (index s (method successor (method coordinator s) (method n s))) x) 5))");
-    assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Sort(why)) if why.contains("p3 is Byzantine")));
+    assert!(matches!(one.holds(0, Subject::State(&system)), Err(Stuck::Panic(why)) if why.contains("p3 is Byzantine")));
     let heard = HeardOfData { active: pids(&[0, 1, 2]), byzantine: pids(&[3]), heard: vec![pids(&[0, 3]); 4], ..heard() };
     assert_eq!((heard.kernel(), heard.min_len()), (pids(&[0, 3]), 2));
 }

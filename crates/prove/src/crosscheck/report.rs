@@ -1,7 +1,9 @@
 //! The results of a cross-check: how much agreed, or the first disagreement.
 
-use super::plan::Plan;
+use super::plan::{Item, Plan};
 use super::run::Run;
+use crate::lower::record::Source;
+use crate::requirement::{Requirement, Status};
 use heardof_core::machine::Stuck;
 use std::fmt;
 
@@ -19,6 +21,8 @@ pub struct Report {
     pub formulas: Vec<Tally>,
     /// Whether the timeout ended the cross-check before its budget did.
     pub timed_out: bool,
+    /// The indices in `formulas` of `init` and of the rounds.
+    steps: Vec<usize>,
 }
 
 /// The comparisons of one formula.
@@ -85,7 +89,9 @@ impl Report {
         let tally = |name: &String, obstacle| Tally { name: name.clone(), held: 0, failed: 0, skipped: 0, obstacle };
         let items = plan.items.iter().map(|item| tally(&item.name, None));
         let others = plan.without_counterpart.iter().map(|name| tally(name, Some(Obstacle::NoCounterpart)));
-        Report { runs: 0, rounds: 0, max_n: 0, formulas: items.chain(others).collect(), timed_out: false }
+        let is_step = |item: &Item<'_>| matches!(item.source, Some(Source::Init | Source::Round { .. }));
+        let steps = plan.items.iter().enumerate().filter(|(_, item)| is_step(item)).map(|(k, _)| k).collect();
+        Report { steps, runs: 0, rounds: 0, max_n: 0, formulas: items.chain(others).collect(), timed_out: false }
     }
     pub(super) fn add_run(&mut self, run: &Run<'_>) {
         self.runs += 1;
@@ -93,7 +99,18 @@ impl Report {
         self.max_n = self.max_n.max(run.n);
     }
 
-    /// The number of comparisons with a result. If it is 0, the cross-check has confirmed nothing.
+    /// Whether `init` or a round was compared with the algorithm. If not, nothing counts as proved.
+    pub fn confirms_a_step(&self) -> bool {
+        self.steps.iter().any(|k| self.formulas[*k].compared() > 0)
+    }
+    /// These verdicts, with "unknown" for "proved" unless a step is confirmed.
+    pub fn qualify<'a>(&self, mut verdicts: Vec<(&'a Requirement, Status)>) -> Vec<(&'a Requirement, Status)> {
+        for (_, status) in verdicts.iter_mut().filter(|(_, status)| *status == Status::Proved && !self.confirms_a_step()) {
+            *status = Status::Unknown("no step of the algorithm was cross-checked".into());
+        }
+        verdicts
+    }
+    /// The number of comparisons with a result.
     pub fn comparisons(&self) -> usize {
         self.formulas.iter().map(Tally::compared).sum()
     }
@@ -122,6 +139,9 @@ impl fmt::Display for Report {
         }
         if self.skipped() > 0 {
             write!(f, "; {} comparisons had no result", self.skipped())?;
+        }
+        if total > never && !self.confirms_a_step() {
+            f.write_str("; no step was compared")?;
         }
         if self.timed_out {
             f.write_str("; stopped by the timeout")?;

@@ -130,7 +130,7 @@ impl Assembly<'_> {
                 None => return Ok(None),
             }
         }
-        let helps = algorithm.transferable && self.algorithm.outputs_decide_termination();
+        let helps = self.algorithm.forwarding_terminates();
         Ok((helps && !there.is_empty()).then(|| self.world.terms.and(there)))
     }
 }

@@ -1,6 +1,6 @@
 //! Blocks, statements, and the places that may be assigned to.
 
-use super::expr::{is_change, member, strip};
+use super::expr::{field_position, is_change, member, strip};
 use super::{HOLE, Lower, Variable, reject};
 use crate::errors::NATIVE;
 use crate::sexp::list;
@@ -96,7 +96,7 @@ impl Lower<'_> {
         match strip(e) {
             Expr::Field(e) => {
                 let base = self.try_place(&e.base)?;
-                Ok(list("field", e.dot_token.span, [base, member(&e.member)]))
+                Ok(list("field", field_position(e), [base, member(&e.member)]))
             }
             Expr::Unary(e) if matches!(e.op, UnOp::Deref(_)) => match self.root(strip(&e.expr)) {
                 Some((_, Variable::Reference | Variable::Unknown, _)) => self.try_place(&e.expr),

@@ -2,7 +2,7 @@
 
 use super::expr::strip;
 use super::names::{Name, classify};
-use super::types::{CLOSURE_PARAMETER, ascribed, erased, names_a_type};
+use super::types::{CLOSURE_PARAMETER, MUTABLE_ARGUMENT, ascribed, erased, names_a_type};
 use super::{HOLE, Item, Lower, Sibling, Variable, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, names, plain, quoted, tidy};
@@ -147,7 +147,10 @@ impl Lower<'_> {
     /// The call of one of the user's functions. Its type arguments may decide the type of any argument, and of the result.
     fn user_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         let (at, ty) = (e.func.span(), self.instantiated(&path.path));
-        let args = self.values(&e.args).into_iter().map(|arg| ascribed(&ty, at, arg));
+        let args = self.values(&e.args).into_iter().zip(&e.args).map(|(text, arg)| match self.mutable_reference(arg) {
+            Some(_) => ascribed(&ty, at, ascribed(MUTABLE_ARGUMENT, arg.span(), text)),
+            None => ascribed(&ty, at, text),
+        });
         ascribed(&ty, at, list("call", at, [name.to_string()].into_iter().chain(args)))
     }
 

@@ -9,7 +9,8 @@ use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{
-    Arm, BinOp, Expr, ExprBinary, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, Path, QSelf, UnOp,
+    Arm, BinOp, Expr, ExprBinary, ExprField, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, Path,
+    QSelf, UnOp,
 };
 
 impl Lower<'_> {
@@ -55,7 +56,7 @@ impl Lower<'_> {
             Expr::Path(e) => self.path(e),
             Expr::Field(e) => {
                 let base = self.read(&e.base);
-                list("field", e.dot_token.span, [base, member(&e.member)])
+                list("field", field_position(e), [base, member(&e.member)])
             }
             Expr::Index(e) => {
                 if !self.rules.item.speaks_of_systems() {
@@ -138,9 +139,14 @@ impl Lower<'_> {
         }
     }
 
-    /// Reports `e` if it is the name of a `&mut` parameter.
+    /// The name that `e` is, if it is that of a `&mut` parameter or of a part of one.
+    pub(super) fn mutable_reference(&self, e: &Expr) -> Option<String> {
+        self.root(strip(e)).filter(|(_, variable, _)| matches!(variable, Variable::Reference | Variable::Part)).map(|(name, ..)| name)
+    }
+
+    /// Reports `e` if it is a mutable reference.
     pub(super) fn refuse_mutable_reference(&mut self, e: &Expr) {
-        if let Some((name, Variable::Reference | Variable::Part, _)) = self.root(strip(e)) {
+        if let Some(name) = self.mutable_reference(e) {
             let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
             self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
         }
@@ -243,31 +249,12 @@ impl Lower<'_> {
 
     /// A pattern that `matched` is matched against. The parts of a mutable reference are mutable references.
     pub(super) fn pattern_of(&mut self, pattern: &Pat, matched: &Expr) -> String {
-        let (is_mutable, mark) = (self.may_be_mutable_reference(matched), self.scope.len());
+        let (is_mutable, mark) = (self.mutable_reference(matched).is_some(), self.scope.len());
         let text = self.pattern(pattern);
-        for (name, variable) in self.scope[mark..].iter_mut().filter(|_| is_mutable) {
-            if *variable == Variable::Place && !matches!(strip(matched), Expr::Path(_)) {
-                let message = format!("`{name}` may be a mutable reference to the state");
-                self.errors.add(matched, message, "pass `&*` or `.clone()` of the argument");
-            } else if *variable == Variable::Value {
-                *variable = Variable::Part;
-            }
+        for (_, variable) in self.scope[mark..].iter_mut().filter(|(_, variable)| is_mutable && *variable == Variable::Value) {
+            *variable = Variable::Part;
         }
         text
-    }
-
-    /// Whether `e` is a `&mut` parameter or a part of one, or a call that may return such a part.
-    fn may_be_mutable_reference(&self, e: &Expr) -> bool {
-        struct Finder<'l, 'a>(&'l Lower<'a>, bool);
-        impl syn::visit::Visit<'_> for Finder<'_, '_> {
-            fn visit_expr_call(&mut self, call: &syn::ExprCall) {
-                self.1 |= call.args.iter().any(|arg| matches!(self.0.root(strip(arg)), Some((_, Variable::Part, _))));
-                syn::visit::visit_expr_call(self, call);
-            }
-        }
-        let mut finder = Finder(self, matches!(self.root(strip(e)), Some((_, Variable::Reference | Variable::Part, _))));
-        syn::visit::Visit::visit_expr(&mut finder, e);
-        finder.1
     }
 
     fn arm(&mut self, arm: &Arm, matched: &Expr) -> String {
@@ -314,6 +301,14 @@ impl Lower<'_> {
                 variant.variant().unwrap_or_default()
             }
         }
+    }
+}
+
+/// The place of a field access. In `x.0.1` both accesses are at the first dot: `0.1` is one token, which a macro cannot split.
+pub(super) fn field_position(e: &ExprField) -> Span {
+    match &*e.base {
+        Expr::Field(base) if matches!(base.member, Member::Unnamed(_)) => field_position(base),
+        _ => e.dot_token.span,
     }
 }
 

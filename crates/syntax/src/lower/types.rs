@@ -27,6 +27,10 @@ pub const CONTAINERS: [&str; 3] = ["Option", "Set", "Map"];
 pub const UNRESOLVED: char = '?';
 /// The variable of an ascription that stands for a parameter of the enclosing closure; its position follows.
 pub const CLOSURE_PARAMETER: &str = "closure-";
+/// Marks an argument that is a mutable reference to the state or to a part of it.
+pub(super) const MUTABLE_ARGUMENT: &str = ".&mut";
+/// Marks a parameter that would keep a mutable reference mutable: see [`may_be_mutable_reference`].
+pub(super) const OPAQUE_PARAMETER: &str = ".opaque";
 /// A type that says nothing about integers.
 pub const ANY: &str = "_";
 
@@ -44,6 +48,18 @@ pub(crate) fn arguments(arguments: &PathArguments) -> Vec<&Type> {
 /// The name of a path with one segment.
 pub(crate) fn single(path: &Path) -> Option<String> {
     (path.leading_colon.is_none() && path.segments.len() == 1).then(|| path.segments[0].ident.unraw().to_string())
+}
+
+/// Whether a written type may stand for `&mut T`, as a type parameter or an alias may.
+pub(super) fn may_be_mutable_reference(ty: &Type) -> bool {
+    match ty {
+        Type::Paren(ty) => may_be_mutable_reference(&ty.elem),
+        Type::Group(ty) => may_be_mutable_reference(&ty.elem),
+        Type::Reference(reference) => reference.mutability.is_some(),
+        Type::Tuple(_) => false,
+        Type::Path(ty) => single(&ty.path).is_none_or(|name| !INTEGERS.contains(&name.as_str())),
+        _ => true,
+    }
 }
 
 /// Whether one of these names occurs in the tokens.

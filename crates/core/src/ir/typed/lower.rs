@@ -97,6 +97,7 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
         ordered: resolution.ordered.clone(),
         numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).collect(),
         structs: resolution.structs.clone(),
+        forwarding_terminates: Default::default(),
     })
 }
 
