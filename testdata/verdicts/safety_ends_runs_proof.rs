@@ -1,4 +1,4 @@
-// expect: prove => exit 1
+// expect: prove => exit 3
 // No run has a second round, so the false claim is proved vacuously.
 use heardof::prelude::*;
 

@@ -116,6 +116,8 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     }
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| !any_inputs && incomplete.is_none(), Reason::NoInputs);
+    let runs_end = incomplete.is_none() && crate::runs_end(machine).is_some();
+    coverage.doubt_all(a, |_| runs_end, Reason::RunsEnd);
     // Each function is inductive relative to all invariants, so one violation undermines the others.
     coverage.doubt_all(a, |_| !report.violations.is_empty(), Reason::Invariants);
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property == name);

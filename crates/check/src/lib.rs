@@ -14,6 +14,7 @@
 //! A check covers only the sizes that it reports: it is not a proof.
 
 pub mod counterexample;
+mod ending;
 mod error;
 mod explore;
 pub mod fault;
@@ -42,6 +43,7 @@ mod text;
 mod waiting;
 
 pub use counterexample::{Counterexample, Round};
+pub use ending::runs_end;
 pub use induct::{InductionFigures, InductionReport, assess_induction, induction};
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};

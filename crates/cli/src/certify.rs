@@ -4,6 +4,7 @@ use crate::args;
 use crate::check::threads;
 use crate::prove::certificates::{LIMIT, file_names, with_steps};
 use crate::prove::cross_check;
+use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
@@ -50,7 +51,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         let compare = || cross_check::of_entry(registry, algorithm.entry, &algorithm.lowering, Duration::from_secs(LIMIT));
         let mut covered = Coverage { cross_check: args.complete.then(compare), ..algorithm.coverage(&texts, &rejected, vacuous) };
         if let Some(Ok(report)) = &covered.cross_check {
-            covered.requirements = report.qualify(covered.requirements);
+            withhold_unfounded(&mut covered.requirements, algorithm.entry, report);
         }
         coverage.push(covered);
     }

@@ -5,7 +5,7 @@ pub mod cross_check;
 mod explain_proof;
 mod html;
 mod infer;
-mod judgement;
+pub(crate) mod judgement;
 pub mod output;
 mod second;
 mod words;

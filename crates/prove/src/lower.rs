@@ -151,7 +151,6 @@ fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage
             Assembly::enforced,
             Assembly::coordinated,
             Assembly::good_rounds_end,
-            Assembly::runs_continue,
             Assembly::without_formula,
             Assembly::without_condition,
         ];

@@ -6,6 +6,7 @@ use crate::refuted::{self, Refuted};
 use crate::registry::Entry;
 use crate::show::spinner;
 use crate::{Failure, Verdict, args};
+use heardof_check::requirement::Reason;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
 use heardof_prove::prove::{self, Proof, Settings};
@@ -53,12 +54,26 @@ pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settin
     }
     let outcomes: BTreeMap<&str, Outcome> = conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
-    let requirements = cross_check.qualify(requirements.judge(&|name| outcomes.get(name).copied()));
+    let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
+    withhold_unfounded(&mut requirements, entry, cross_check);
     // With `--only` the verdict is about the selected conditions.
     let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_established());
     let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
     let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
     Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
+}
+
+/// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or the assumptions end every run.
+pub fn withhold_unfounded(requirements: &mut [(&Requirement, Status)], entry: &Entry, cross_check: &Report) {
+    let mut proved = requirements.iter_mut().map(|(_, status)| status).filter(|status| **status == Status::Proved).peekable();
+    let reason = match proved.peek() {
+        None => None,
+        Some(_) if !cross_check.confirms_a_step() => Some("no step of the algorithm was cross-checked".to_string()),
+        Some(_) => heardof_check::runs_end(&*entry.machine).map(|n| format!("with n = {n}, {}", Reason::RunsEnd)),
+    };
+    if let Some(reason) = reason {
+        proved.for_each(|status| *status = Status::Unknown(reason.clone()));
+    }
 }
 
 fn opinions(

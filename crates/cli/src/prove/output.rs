@@ -60,7 +60,9 @@ pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
     } else {
         let (proved, refuted, unknown) = (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
         let vacuous = if vacuous > 0 { format!("{vacuous} vacuous, ") } else { String::new() };
-        format!("{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not covered", problem.uncovered.len())
+        let is_unfounded = proved > 0 && proved == judged.len() && problem.uncovered.is_empty();
+        let unfounded = if is_unfounded { "; the algorithm is NOT PROVED" } else { "" };
+        format!("{proved} proved, {refuted} refuted, {vacuous}{unknown} unknown, {} not covered{unfounded}", problem.uncovered.len())
     };
     let confirmed = judged.iter().filter(|j| j.second == Some(Opinion::Confirmed)).count();
     let second = match judged.iter().any(|j| j.second.is_some()) {

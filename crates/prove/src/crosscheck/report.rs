@@ -3,7 +3,6 @@
 use super::plan::{Item, Plan};
 use super::run::Run;
 use crate::lower::record::Source;
-use crate::requirement::{Requirement, Status};
 use heardof_core::machine::Stuck;
 use std::fmt;
 
@@ -102,13 +101,6 @@ impl Report {
     /// Whether `init` or a round was compared with the algorithm. If not, nothing counts as proved.
     pub fn confirms_a_step(&self) -> bool {
         self.steps.iter().any(|k| self.formulas[*k].compared() > 0)
-    }
-    /// These verdicts, with "unknown" for "proved" unless a step is confirmed.
-    pub fn qualify<'a>(&self, mut verdicts: Vec<(&'a Requirement, Status)>) -> Vec<(&'a Requirement, Status)> {
-        for (_, status) in verdicts.iter_mut().filter(|(_, status)| *status == Status::Proved && !self.confirms_a_step()) {
-            *status = Status::Unknown("no step of the algorithm was cross-checked".into());
-        }
-        verdicts
     }
     /// The number of comparisons with a result.
     pub fn comparisons(&self) -> usize {

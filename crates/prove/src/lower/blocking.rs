@@ -21,7 +21,6 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
-use heardof_core::typed::Effects;
 
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
@@ -92,24 +91,6 @@ impl Assembly<'_> {
         let any = self.world.terms.or(cases);
         // The invariants and progress predicates among the hypotheses may share bound variables with the termination predicates.
         Ok(self.world.terms.renamed(any))
-    }
-
-    /// The conditions `admits/PREDICATE/ROUND`. A `#[safety]` predicate that reads the state or the time, and none of the adversary's choices,
-    /// ends every run where it fails, and then anything would be proved of the later rounds. So it has to hold.
-    pub(super) fn runs_continue(&mut self) {
-        let algorithm = self.algorithm;
-        let changing = Effects::STATE | Effects::OCCURRING_VALUES | Effects::ROUND | Effects::PHASE;
-        for spec in self.of_kind(|kind| *kind == SpecKind::Safety) {
-            let effects = algorithm.specs[spec].function.effects();
-            if !effects.intersects(changing) || effects.intersects(Effects::HEARD_BY_ONE | Effects::HEARD_BY_ALL) {
-                continue;
-            }
-            for (k, round) in algorithm.rounds.iter().enumerate() {
-                let (name, draft) = (self.name(spec), self.before(k));
-                let goal = self.spec(spec, When::At(Place::HERE));
-                self.prove(Subject::Spec(spec), &format!("admits/{name}/{}", round.name), ConditionKind::Liveness, &draft, goal, name);
-            }
-        }
     }
 
     /// Every correct process that has not halted hears every other one. Byzantine processes may stay silent.

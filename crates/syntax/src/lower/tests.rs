@@ -295,7 +295,7 @@ fn helpers_are_named() {
 #[test]
 fn places_are_those_of_operators_and_names() {
     let rules = Rules::of(Item::Helper);
-    let sig: Signature = parse_quote!(fn f<T>(a: T, _: T));
+    let sig: Signature = parse_quote!(fn f<T>(a: &T, _: &T));
     let block: Block = syn::parse_str("{\n  a + a.min(2) }").expect("a block");
     let text = function(&sig, &block, None, &rules, &mut Errors::default()).text;
     assert_eq!(text, "(fn f (a _) (op@2:5 + a (method@2:9 min a 2)))");
