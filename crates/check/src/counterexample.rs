@@ -3,6 +3,10 @@
 //! The exploration keeps states up to renaming. Here the renaming is undone: starting from the inputs, each round picks heard-of sets
 //! that lead to a state which is the next one of the path up to renaming, with as few messages altered and then as many heard as possible.
 
+mod causes;
+
+pub use causes::{Causes, Message, RoundCauses};
+
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
@@ -59,53 +63,23 @@ pub struct Round {
 impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
-        let rounds = machine.algorithm().rounds.len();
-        let mut states = self.before.clone();
-        for round in &self.rounds {
-            let k = round.number % rounds;
-            let phase = Phase::new(round.number / rounds);
-            let coordinator = machine.coordinator(phase, self.n, &self.parameters).map_err(|e| e.to_string())?;
-            let moment = |p: Pid| Moment {
-                id: p,
-                n: self.n,
-                round: round.number,
-                phase,
-                coordinator,
-                parameters: &self.parameters,
-                coin: round.coins[p.index()] == Some(true),
-                request: round.requests[p.index()].as_ref(),
-                drew: Cell::new(false),
-            };
-            let mut after = states.clone();
-            for p in Pid::all(self.n).filter(|p| !self.byzantine.contains(p)) {
-                if machine.halted(&states[p.index()]).map_err(|e| e.to_string())? {
-                    continue;
-                }
-                let mut mailbox = Mailbox::default();
-                for q in round.heard[p.index()].iter() {
-                    if let Some(m) = round.forged[p.index()].get(q) {
-                        mailbox.deliver(*q, m.clone());
-                        continue;
-                    }
-                    if self.byzantine.contains(q) {
-                        return Err(format!("round {}: the message from Byzantine {q} to {p} is missing", round.number));
-                    }
-                    let sent = machine.send(k, &states[q.index()], &moment(*q)).map_err(|e| e.to_string())?;
-                    if let Some(m) = sent.message_to(p) {
-                        mailbox.deliver(*q, m.clone());
-                    }
-                }
-                let mailbox = mailbox.with_ties(Tape::new(round.ties[p.index()].clone()));
-                after[p.index()] = machine
-                    .update(k, &states[p.index()], &mailbox, &moment(p))
-                    .map_err(|e| format!("{p} in round {}: {e}", round.number))?;
+        for (k, round) in self.rounds.iter().enumerate() {
+            let scene = Scene::new(machine, self, k)?;
+            let mut after = scene.before.to_vec();
+            for p in scene.active.iter().copied() {
+                let mailbox = scene.heard(p)?.into_iter().collect::<Mailbox<Datum>>().with_ties(Tape::new(round.ties[p.index()].clone()));
+                after[p.index()] = scene.update(&mailbox, &scene.moment(p)).map_err(|e| format!("{p} in round {}: {e}", round.number))?;
             }
             if after != round.after {
                 return Err(format!("round {} leads to {after:?}, not to {:?}", round.number, round.after));
             }
-            states = after;
         }
         Ok(())
+    }
+
+    /// The states before the round with index `k` in [`Counterexample::rounds`]; with the number of rounds, the last states.
+    pub fn states_before(&self, k: usize) -> &[Datum] {
+        k.checked_sub(1).map_or(&self.before, |previous| &self.rounds[previous].after)
     }
 
     /// How many messages were altered, over all rounds; what Byzantine processes say is not counted.
@@ -118,6 +92,78 @@ impl Counterexample {
     pub fn dropped(&self) -> usize {
         let speak = |r: &Round| r.heard.iter().filter(|h| !h.is_empty()).count();
         self.rounds.iter().map(|r| r.heard.iter().map(|h| self.n.saturating_sub(h.len())).sum::<usize>().min(speak(r) * self.n)).sum()
+    }
+}
+
+/// A round of a run, with what it takes to execute the round again.
+struct Scene<'a> {
+    machine: &'a dyn Machine,
+    run: &'a Counterexample,
+    round: &'a Round,
+    before: &'a [Datum],
+    coordinator: Pid,
+    /// The processes that are neither Byzantine nor halted.
+    active: Vec<Pid>,
+}
+
+impl<'a> Scene<'a> {
+    /// The round with index `k` in `run`.
+    fn new(machine: &'a dyn Machine, run: &'a Counterexample, k: usize) -> Result<Self, String> {
+        let (round, before) = (&run.rounds[k], run.states_before(k));
+        let phase = Phase::new(round.number / machine.algorithm().rounds.len());
+        let coordinator = machine.coordinator(phase, run.n, &run.parameters).map_err(|e| e.to_string())?;
+        let mut active = vec![];
+        for p in Pid::all(run.n).filter(|p| !run.byzantine.contains(p)) {
+            if !machine.halted(&before[p.index()]).map_err(|e| e.to_string())? {
+                active.push(p);
+            }
+        }
+        Ok(Scene { machine, run, round, before, coordinator, active })
+    }
+
+    /// The index of the round in its phase.
+    fn position(&self) -> usize {
+        self.round.number % self.machine.algorithm().rounds.len()
+    }
+
+    fn moment(&self, p: Pid) -> Moment<'a> {
+        Moment {
+            id: p,
+            n: self.run.n,
+            round: self.round.number,
+            phase: Phase::new(self.round.number / self.machine.algorithm().rounds.len()),
+            coordinator: self.coordinator,
+            parameters: &self.run.parameters,
+            coin: self.round.coins[p.index()] == Some(true),
+            request: self.round.requests[p.index()].as_ref(),
+            drew: Cell::new(false),
+        }
+    }
+
+    /// What `from` sends to `to`.
+    fn sent(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
+        let outbox = self.machine.send(self.position(), &self.before[from.index()], &self.moment(from)).map_err(|e| e.to_string())?;
+        Ok(outbox.message_to(to).cloned())
+    }
+
+    /// The messages that `p` receives, by sender.
+    fn heard(&self, p: Pid) -> Result<Vec<(Pid, Datum)>, String> {
+        let mut messages = vec![];
+        for q in self.round.heard[p.index()].iter().copied() {
+            let message = match self.round.forged[p.index()].get(&q) {
+                Some(forged) => Some(forged.clone()),
+                None if self.run.byzantine.contains(&q) => {
+                    return Err(format!("round {}: the message from Byzantine {q} to {p} is missing", self.round.number));
+                }
+                None => self.sent(q, p)?,
+            };
+            messages.extend(message.map(|message| (q, message)));
+        }
+        Ok(messages)
+    }
+
+    fn update(&self, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+        self.machine.update(self.position(), &self.before[at.id.index()], mailbox, at)
     }
 }
 

@@ -121,7 +121,8 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     // Each function is inductive relative to all invariants, so one violation undermines the others.
     coverage.doubt_all(a, |_| !report.violations.is_empty(), Reason::Invariants);
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property == name);
-    let requirements = coverage.requirements(a, violated, |kind| is_liveness(kind).then_some(Reason::Induction));
+    let requirements =
+        coverage.requirements(a, violated, |kind| (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction));
     Ok(Assessment { report, requirements, incomplete })
 }
 

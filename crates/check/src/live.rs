@@ -8,7 +8,7 @@
 //!
 //! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes all estimates equal, another decides.
 
-mod cycle;
+pub(crate) mod cycle;
 mod halted;
 
 use crate::explore::{Explored, Halt};

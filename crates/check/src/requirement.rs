@@ -5,6 +5,7 @@
 //!
 //! Example: `#[termination]` without a `#[liveness]` predicate is not covered, and the check is undecided.
 
+use crate::counterexample::Counterexample;
 use crate::limits::Incomplete;
 use crate::options::CheckError;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -27,11 +28,12 @@ impl<R> Assessment<R> {
     /// Whether some requirement holds, and all others hold too or were skipped on request.
     pub fn holds(&self) -> bool {
         let acceptable = |requirement: &Requirement| match requirement.status {
-            Status::Holds | Status::Assumed => true,
+            Status::Holds | Status::Assumed | Status::Reached => true,
             Status::NotCovered(reason) => reason.is_requested(),
-            Status::Violated | Status::Unknown(_) => false,
+            Status::Violated | Status::Unknown(_) | Status::NotReached => false,
         };
-        self.requirements.iter().any(|requirement| requirement.status == Status::Holds) && self.requirements.iter().all(acceptable)
+        self.requirements.iter().any(|requirement| matches!(requirement.status, Status::Holds | Status::Reached))
+            && self.requirements.iter().all(acceptable)
     }
 
     /// The report alone, for callers that expect an error if a requested size is too large.
@@ -49,10 +51,12 @@ impl<R> Assessment<R> {
 pub struct Requirement {
     /// The name of the function.
     pub name: String,
-    /// Its mark.
+    /// Its mark; [`SpecKind::Helper`] stands for `#[sometimes]`.
     pub kind: SpecKind,
     /// Its result.
     pub status: Status,
+    /// If it is [`Status::Reached`]: a shortest run whose last state, or last step, satisfies it.
+    pub witness: Option<Counterexample>,
 }
 
 /// The result for one marked function.
@@ -69,6 +73,10 @@ pub enum Status {
     NotCovered(Reason),
     /// It is a predicate or a constraint, which the check assumes.
     Assumed,
+    /// It is marked `#[sometimes]`, and [`Requirement::witness`] satisfies it.
+    Reached,
+    /// It is marked `#[sometimes]`, and no run of the reported sizes and rounds satisfies it.
+    NotReached,
 }
 
 impl Status {
@@ -80,6 +88,8 @@ impl Status {
             Status::Unknown(_) => "unknown",
             Status::NotCovered(_) => "not covered",
             Status::Assumed => "assumed",
+            Status::Reached => "reached",
+            Status::NotReached => "not reached",
         }
     }
 
@@ -87,7 +97,7 @@ impl Status {
     pub fn reason(self) -> Option<Reason> {
         match self {
             Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
-            Status::Holds | Status::Violated | Status::Assumed => None,
+            Status::Holds | Status::Violated | Status::Assumed | Status::Reached | Status::NotReached => None,
         }
     }
 }
@@ -100,7 +110,7 @@ pub enum Reason {
     LivenessOff,
     /// [`Options::goals_only`](crate::Options::goals_only) is on.
     GoalsOnly,
-    /// Induction does not check liveness.
+    /// Induction checks neither liveness nor `#[sometimes]`.
     Induction,
     /// The specification does not say what a good phase is.
     NoLivenessPredicate,
@@ -207,6 +217,12 @@ impl Coverage {
         let mut all = vec![];
         for (k, spec) in a.specs.iter().enumerate() {
             let status = match spec.kind {
+                // A witness overrides this result.
+                SpecKind::Helper if spec.is_sometimes() => match (skipped(&spec.kind), self.doubts.get(&k)) {
+                    (Some(reason), _) => Status::NotCovered(reason),
+                    (None, Some(reason)) => Status::Unknown(*reason),
+                    (None, None) => Status::NotReached,
+                },
                 SpecKind::Helper => continue,
                 _ if violated(&spec.name) => Status::Violated,
                 SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } => Status::Assumed,
@@ -221,7 +237,7 @@ impl Coverage {
                     (None, None) => Status::NotCovered(Reason::NeverEvaluated),
                 },
             };
-            all.push(Requirement { name: spec.name.clone(), kind: spec.kind.clone(), status });
+            all.push(Requirement { name: spec.name.clone(), kind: spec.kind.clone(), status, witness: None });
         }
         all
     }

@@ -4,9 +4,12 @@ mod assemble;
 mod batch;
 pub(crate) mod cases;
 mod glance;
+mod lasso;
 mod period;
 mod shown;
+mod sighting;
 mod termination;
+mod witness;
 
 use crate::counterexample::Counterexample;
 use crate::explore::{Budget, Halt};
@@ -248,7 +251,9 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
     let skipped = |kind: &SpecKind| match kind {
         _ if is_liveness(kind) && !options.liveness => Some(Reason::LivenessOff),
-        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. } if options.goals_only => Some(Reason::GoalsOnly),
+        SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. } | SpecKind::Helper if options.goals_only => {
+            Some(Reason::GoalsOnly)
+        }
         SpecKind::Termination if stages(a).is_empty() => {
             let is_own = a.specs.iter().any(|spec| spec.kind == SpecKind::Termination && spec.problem.is_none());
             Some(if is_own { Reason::NoLivenessPredicate } else { Reason::SafetyOnly })
@@ -257,7 +262,8 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     };
     // A vacuous specification is blamed on a list of predicates.
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property.split(", ").any(|blamed| blamed == name));
-    let requirements = coverage.requirements(a, violated, skipped);
+    let mut requirements = coverage.requirements(a, violated, skipped);
+    report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
     Assessment { report, requirements, incomplete }
 }
 

@@ -153,6 +153,9 @@ pub struct Check {
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
+    /// Prints every heard-of set and every state of a run, instead of the changes and their causes
+    #[arg(long)]
+    pub full: bool,
     /// Where to draw what was found
     #[command(flatten)]
     pub pictures: Pictures,

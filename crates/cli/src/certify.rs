@@ -175,7 +175,7 @@ impl Coverage<'_> {
         let complete = compared.confirms_a_step()
             && self.has_claim
             && self.missing.is_empty()
-            && self.requirements.iter().all(|(_, status)| status.is_established());
+            && self.requirements.iter().all(|(_, status)| status.is_settled());
         Verdict::of(self.vacuous.is_empty()).and(if complete { Verdict::Holds } else { Verdict::Undecided })
     }
 

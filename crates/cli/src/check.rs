@@ -4,6 +4,7 @@ mod requirements;
 pub(crate) mod watchdog;
 
 use crate::args;
+use crate::branches::Recorder;
 use crate::counterexample::{Printer, meant, violation_json};
 use crate::page::story::Story;
 use crate::page::{Page, tell};
@@ -14,7 +15,7 @@ use heardof_check::options::parameter_values;
 use heardof_check::{Assessment, CheckError, Monitor, Options, Report, Values, Violation, assess, assess_induction};
 use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_core::machine::{Interpreted, Machine, Subject};
+use heardof_core::machine::{Machine, Subject};
 use heardof_core::{Bounds, Datum, Sort};
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
@@ -196,13 +197,8 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
         }
     };
     let (start, cpu) = (now(), cpu_seconds());
-    let text;
-    let machine: &dyn Machine = if args.interpret {
-        text = Interpreted::new(entry.machine.algorithm().clone());
-        &text
-    } else {
-        &*entry.machine
-    };
+    let recorder = Recorder::new(entry, args.interpret)?;
+    let machine = recorder.machine();
     let (report, shown, waiting) = showing(&show, &|found| {
         // The receiver lasts as long as the check.
         let send = |violation: &Violation| _ = found.send(violation.clone());
@@ -220,7 +216,7 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
     let (seconds, cpu) = (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
     let verdict = requirements::verdict(&assessment, &report.violations);
     if !args.json {
-        print_report(entry, args, &assessment, &printer, &shown, seconds, cpu);
+        print_report(entry, args, &assessment, (&printer, &recorder), &shown, seconds, cpu);
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements::text(&assessment);
@@ -230,6 +226,7 @@ fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verd
         report.violations.iter().map(|v| violation_json(entry, v, &command(entry.argument(), args, v.run.n))).collect();
     let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
     requirements::add_json(&mut result, entry, &assessment);
+    result["branches"] = recorder.json(&assessment);
     Ok((verdict, result))
 }
 
@@ -311,7 +308,7 @@ fn print_report(
     entry: &Entry,
     args: &args::Check,
     assessment: &Assessment<Report>,
-    printer: &Printer<'_>,
+    (printer, recorder): (&Printer<'_>, &Recorder<'_>),
     shown: &[Violation],
     seconds: f64,
     cpu: Option<f64>,
@@ -327,7 +324,8 @@ fn print_report(
     for violation in report.violations.iter().filter(|violation| !shown.contains(violation)) {
         printer.violation(violation, &command(entry.argument(), args, violation.run.n));
     }
-    print!("{}", requirements::text(assessment));
+    printer.witnesses(&assessment.requirements);
+    print!("{}{}", recorder.text(assessment), requirements::text(assessment));
     let summary = summary(requirements::verdict(assessment, &report.violations), report);
     println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
 }
@@ -376,6 +374,7 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         for violation in &report.violations {
             printer.violation(violation, &command(entry.argument(), args, violation.run.n));
         }
+        printer.witnesses(&assessment.requirements);
         println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
     }
     let violations: Vec<Value> =

@@ -1,37 +1,88 @@
-//! The runs that `check` reports, as text and as JSON.
+//! The runs that `check` reports, as text and as JSON: counterexamples, and the witnesses of `#[sometimes]`.
+
+mod brief;
+mod changes;
+mod full;
 
 use crate::args;
 use crate::registry::Entry;
-use crate::show::table;
-use heardof_check::{Counterexample, Violation};
+use brief::{Brief, Shared};
+use heardof_check::{Counterexample, Requirement, Violation};
+use heardof_core::Datum;
 use heardof_core::ir::Algorithm;
-use heardof_core::{Datum, Pid};
 use serde_json::{Value, json};
+use std::sync::{Mutex, PoisonError};
 
-/// Prints the runs of one algorithm. Use one printer for all of them.
+/// The fewest rounds that a run has in common with an earlier one for them to be left out.
+const MIN_SHARED_ROUNDS: usize = 3;
+
+/// Prints the runs of one algorithm. Use one printer for all of them, so that a run can refer to an earlier one.
 pub struct Printer<'a> {
     entry: &'a Entry,
+    is_full: bool,
+    /// The runs so far, each with the name of its function.
+    printed: Mutex<Vec<(String, Counterexample)>>,
 }
 
 impl<'a> Printer<'a> {
-    pub fn new(entry: &'a Entry, _args: &args::Check) -> Self {
-        Printer { entry }
+    pub fn new(entry: &'a Entry, args: &args::Check) -> Self {
+        Printer { entry, is_full: args.full, printed: Mutex::default() }
     }
 
     /// Prints what is violated, the run, and the `command` that reproduces it.
     pub fn violation(&self, v: &Violation, command: &str) {
-        let entry = self.entry;
         println!("\n{} `{}`: {}", v.kind.to_uppercase(), v.property, v.explanation);
-        entry.place(&v.property).into_iter().for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
-        meant(entry.machine.algorithm(), v).into_iter().for_each(|meant| println!("  {meant}"));
-        print!("{}", run_text(entry.machine.algorithm(), &v.run));
-        println!("reproduce: {command}\n");
+        self.run(&v.property, &v.run, v.loop_start());
+        println!("reproduce: {command}");
+    }
+
+    /// Prints the run of each `#[sometimes]` function that was reached, and ends the list of runs.
+    pub fn witnesses(&self, requirements: &[Requirement]) {
+        for Requirement { name, witness, .. } in requirements {
+            let Some(run) = witness else { continue };
+            match run.rounds.last() {
+                Some(round) => println!("\nSOMETIMES `{name}`: reached in round {}", round.number),
+                None => println!("\nSOMETIMES `{name}`: reached at the start"),
+            }
+            self.run(name, run, None);
+        }
+        if !self.printed.lock().unwrap_or_else(PoisonError::into_inner).is_empty() {
+            println!();
+        }
+    }
+
+    fn run(&self, name: &str, run: &Counterexample, loop_start: Option<usize>) {
+        let a = self.entry.machine.algorithm();
+        self.entry.place(name).into_iter().for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
+        documentation(a, name).into_iter().for_each(|doc| println!("  {doc}"));
+        let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
+        if !run.before.is_empty() {
+            let parameters = if run.parameters == Datum::Unit { String::new() } else { format!(", {}", run.parameters) };
+            println!("  n = {}{parameters}", run.n);
+            match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
+                None => print!("{}", full::text(a, run)),
+                Some(Ok(causes)) => print!("{}", Brief { a, run, causes: &causes, loop_start }.text(shared(&printed, run, loop_start))),
+                Some(Err(error)) => print!("{}  warning: the algorithm does not repeat this run: {error}\n", full::text(a, run)),
+            }
+        }
+        printed.push((name.into(), run.clone()));
     }
 }
 
-pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
-    let rounds: Vec<Value> = v
-        .run
+/// The longest beginning that `run` has in common with one of `printed`. A loop is always shown.
+fn shared<'a>(printed: &'a [(String, Counterexample)], run: &Counterexample, loop_start: Option<usize>) -> Option<Shared<'a>> {
+    let start = |run: &Counterexample| (run.parameters.clone(), run.byzantine.clone(), run.initially.clone(), run.before.clone());
+    let common = |(name, other): &'a (String, Counterexample)| {
+        let rounds = run.rounds.iter().zip(&other.rounds).take_while(|(own, earlier)| own == earlier).count();
+        Shared { name, rounds: rounds.min(loop_start.unwrap_or(rounds)) }
+    };
+    let candidates = printed.iter().rev().filter(|(_, other)| start(other) == start(run)).map(common);
+    candidates.filter(|shared| shared.rounds >= MIN_SHARED_ROUNDS).max_by_key(|shared| shared.rounds)
+}
+
+/// The fields of a run in `--json`.
+pub fn run_json(run: &Counterexample) -> Value {
+    let rounds: Vec<Value> = run
         .rounds
         .iter()
         .map(|r| {
@@ -45,11 +96,20 @@ pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
             json!({ "round": r.number, "name": r.name, "heard": heard, "forged": forged, "coins": r.coins, "requests": requests, "ties": r.ties, "good": r.good, "after": after })
         })
         .collect();
-    let mut out = json!({
-        "algorithm": entry.name, "property": v.property, "kind": v.kind, "explanation": v.explanation, "n": v.run.n,
-        "parameters": v.run.parameters.to_string(), "byzantine": v.run.byzantine.iter().map(|p| p.index()).collect::<Vec<_>>(), "inputs": v.run.inputs.iter().map(Datum::to_string).collect::<Vec<_>>(),
-        "before": v.run.before.iter().map(Datum::to_string).collect::<Vec<_>>(), "rounds": rounds, "command": command,
-    });
+    let texts = |values: &[Datum]| values.iter().map(Datum::to_string).collect::<Vec<_>>();
+    json!({
+        "n": run.n, "parameters": run.parameters.to_string(), "byzantine": run.byzantine.iter().map(|p| p.index()).collect::<Vec<_>>(),
+        "inputs": texts(&run.inputs), "before": texts(&run.before), "rounds": rounds,
+    })
+}
+
+pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
+    let mut out = json!({ "algorithm": entry.name, "property": v.property, "kind": v.kind, "explanation": v.explanation });
+    if let (Value::Object(out), Value::Object(run)) = (&mut out, run_json(&v.run)) {
+        out.extend(run);
+    }
+    out["loop_start"] = json!(v.loop_start());
+    out["command"] = json!(command);
     if let Some((file, at)) = entry.place(&v.property) {
         (out["file"], out["line"], out["column"]) = (json!(file), json!(at.line), json!(at.column));
     }
@@ -58,72 +118,9 @@ pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
 
 /// What is violated, in the words of its author.
 pub fn meant(a: &Algorithm, v: &Violation) -> Option<String> {
-    a.specs.iter().find(|s| s.name == v.property && !s.doc.is_empty()).map(|s| format!("“{}”", s.doc.replace('\n', " ")))
+    documentation(a, &v.property)
 }
 
-/// A run: the states at the start, and a table for each round with heard-of sets and states after it.
-fn run_text(a: &Algorithm, run: &Counterexample) -> String {
-    if run.before.is_empty() {
-        return String::new();
-    }
-    let mut out = format!("  n = {}", run.n);
-    if run.parameters != Datum::Unit {
-        out += &format!(", {}", run.parameters);
-    }
-    out.push('\n');
-    let mut states = run.before.clone();
-    let mut rows = vec![vec!["process".to_string(), if run.inputs.is_empty() { "before".into() } else { "at the start".into() }]];
-    let byzantine = |p: Pid| run.byzantine.contains(&p);
-    let at_start = |(p, s): (Pid, &Datum)| vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }];
-    rows.extend(Pid::all(run.n).zip(&states).map(at_start));
-    if run.inputs.is_empty() && run.initially != run.before {
-        rows[0].push("initially".into());
-        rows[1..].iter_mut().zip(&run.initially).for_each(|(row, s)| row.push(state_text(s, None)));
-    }
-    out += &indented(&table(&rows));
-    for round in &run.rounds {
-        let k = round.number % a.rounds.len();
-        let phase = round.number / a.rounds.len();
-        let good = if round.good { ", good" } else { "" };
-        out += &format!("  round {} ({}, phase {phase}{good})\n", round.number, a.rounds[k].name);
-        let mut rows = vec![vec!["process".to_string(), "hears".into(), "afterwards".into()]];
-        for p in Pid::all(run.n).filter(|p| !byzantine(*p)) {
-            let i = p.index();
-            let heard: Vec<String> = round.heard[i].iter().map(|q| heard_text(*q, round.forged[i].get(q), byzantine(*q))).collect();
-            let coin = round.coins[i].map_or(String::new(), |c| format!("  coin {c}"));
-            let asked = round.requests[i].as_ref().map_or(String::new(), |request| format!("  asked for {request}"));
-            let ties = if round.ties[i].iter().any(|t| *t > 0) { format!("  ties {:?}", round.ties[i]) } else { String::new() };
-            rows.push(vec![
-                p.to_string(),
-                format!("{{{}}}{coin}{asked}{ties}", heard.join(", ")),
-                state_text(&round.after[i], Some(&states[i])),
-            ]);
-        }
-        out += &indented(&table(&rows));
-        states.clone_from(&round.after);
-    }
-    out
-}
-
-/// `p1`, `p1 (altered to 3)`, `p1 (says 3)`
-fn heard_text(q: Pid, instead: Option<&Datum>, byzantine: bool) -> String {
-    match instead {
-        None => q.to_string(),
-        Some(m) if byzantine => format!("{q} (sends {m})"),
-        Some(m) => format!("{q} (altered to {m})"),
-    }
-}
-
-fn indented(text: &str) -> String {
-    text.lines().map(|line| format!("    {line}\n")).collect()
-}
-
-/// `x: 1, vote: Some(1)*`: fields that changed carry a star.
-fn state_text(state: &Datum, before: Option<&Datum>) -> String {
-    let Datum::Struct(_, names, values) = state else { return state.to_string() };
-    let field = |(name, value): (&&str, &Datum)| {
-        let changed = before.is_some_and(|b| b.field(name) != Some(value));
-        format!("{name}: {value}{}", if changed { "*" } else { "" })
-    };
-    names.iter().zip(values.iter()).map(field).collect::<Vec<_>>().join(", ")
+fn documentation(a: &Algorithm, function: &str) -> Option<String> {
+    a.spec(function).filter(|spec| !spec.doc.is_empty()).map(|spec| format!("“{}”", spec.doc.replace('\n', " ")))
 }

@@ -9,6 +9,7 @@ mod args;
 pub mod bench;
 #[cfg(doctest)]
 mod book;
+mod branches;
 mod certify;
 mod check;
 mod cluster;

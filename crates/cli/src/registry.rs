@@ -23,6 +23,10 @@ pub struct Entry {
     pub typed: Box<dyn crate::typed::Typed>,
     /// The file that it was read from, if it was not compiled.
     pub(crate) file: Option<Place>,
+    /// The names and texts of all files that were read for it.
+    pub(crate) sources: Vec<(String, String)>,
+    /// Whether its machine runs compiled functions.
+    pub(crate) is_compiled: bool,
     known: OnceLock<Known>,
 }
 
@@ -164,7 +168,16 @@ impl Registry {
         for text in texts {
             let program = Lazy::of(*text, texts, self.problems);
             let (machine, typed) = (Box::new(program.clone()), Box::new(program));
-            self.entries.push(Entry { name: text.name.into(), wrong: text.wrong, machine, typed, file: None, known: OnceLock::new() });
+            self.entries.push(Entry {
+                name: text.name.into(),
+                wrong: text.wrong,
+                machine,
+                typed,
+                file: None,
+                sources: vec![],
+                is_compiled: false,
+                known: OnceLock::new(),
+            });
             self.reasons.extend((!text.reasons.is_empty()).then_some((text.name, text.reasons)));
             self.gaps.extend(text.gap.map(|why| (text.name, why)));
         }
@@ -269,7 +282,7 @@ impl Registry {
     }
 
     /// Adds an algorithm that was read from a file.
-    pub(crate) fn add_read(&mut self, algorithm: Algorithm, file: Place) {
+    pub(crate) fn add_read(&mut self, algorithm: Algorithm, file: Place, sources: Vec<(String, String)>) {
         let text = Lazy::read(&algorithm);
         self.read.push(Entry {
             name: algorithm.name,
@@ -277,6 +290,8 @@ impl Registry {
             machine: Box::new(text.clone()),
             typed: Box::new(text),
             file: Some(file),
+            sources,
+            is_compiled: false,
             known: OnceLock::new(),
         });
     }
@@ -308,7 +323,16 @@ impl Registry {
         match Native::<P>::new() {
             Ok(native) => {
                 let name = native.algorithm().name.clone();
-                self.entries.push(Entry { name, wrong, machine: Box::new(native), typed, file: None, known: OnceLock::new() });
+                self.entries.push(Entry {
+                    name,
+                    wrong,
+                    machine: Box::new(native),
+                    typed,
+                    file: None,
+                    sources: vec![],
+                    is_compiled: true,
+                    known: OnceLock::new(),
+                });
             }
             Err(error) => self.errors.push(error),
         }

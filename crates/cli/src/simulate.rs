@@ -182,7 +182,8 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
         if args.json {
             results.push(
                 json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
-                "failures": said(&judged.failures), "excused": judged.excused, "outside": judged.outside }),
+                "failures": said(&judged.failures), "excused": judged.excused, "outside": judged.outside,
+                "left_to_check": left_to_check(entry) }),
             );
             continue;
         }
@@ -199,6 +200,7 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
         judged.failures.iter().for_each(|failure| println!("{}: {}", failure.what.name().to_uppercase(), failure.says));
+        print_left_to_check(entry);
         let said = match one {
             Verdict::Holds => "an execution of the model",
             Verdict::Violated => "FAILS",
@@ -211,6 +213,17 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results })));
     }
     Ok(verdict)
+}
+
+/// The `#[sometimes]` functions, which a simulation does not evaluate.
+fn left_to_check(entry: &Entry) -> Vec<&str> {
+    entry.machine.algorithm().sometimes().map(|(_, spec)| spec.name.as_str()).collect()
+}
+
+fn print_left_to_check(entry: &Entry) {
+    if !left_to_check(entry).is_empty() {
+        println!("left to check: {}", left_to_check(entry).join(", "));
+    }
 }
 
 fn said(failures: &[Wrong]) -> Vec<String> {
@@ -247,6 +260,7 @@ fn print(entry: &Entry, tally: &Tally, swarm: &Swarm, seconds: f64, threads: usi
         "in {} runs the first instance had as many good phases as the proof requires, and all processes had decided by then",
         grouped(tally.bounded.into())
     );
+    print_left_to_check(entry);
     let failed: Vec<String> = tally.failed.iter().map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into()))).collect();
     let failed = match verdict_of(tally.failed_runs > 0, tally.process_rounds) {
         Verdict::Holds => "no run fails".into(),
@@ -285,5 +299,6 @@ fn result(entry: &Entry, tally: &Tally, sizes: &[OfSize], swarm: &Swarm, seconds
         "faults": kinds, "pairs_together": together, "pairs_of_faults": pairs, "decisions": tally.pairs, "excused": tally.excused,
         "outside": tally.outside, "bounded": tally.bounded, "failed_runs": tally.failed_runs, "failed": failed, "first": first,
         "sizes": sizes.iter().map(OfSize::json).collect::<Vec<_>>(), "log": format!("{:016x}", tally.log),
+        "left_to_check": left_to_check(entry),
     })
 }

@@ -97,8 +97,9 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
     for Read { algorithm, file: k, at } in algorithms.into_iter().filter(|r| name.is_none_or(|name| r.algorithm.name == name)) {
         let argument = if names.len() > 1 { format!("{file}:{}", algorithm.name) } else { file.to_string() };
         let path = reading.files.get(k).map_or(file.to_string(), |f| f.path.display().to_string());
-        let file = if path == "-" { "standard input".to_string() } else { path };
-        registry.add_read(algorithm, Place { word: word.to_string(), argument, file, at });
+        let shown = |path: String| if path == "-" { "standard input".to_string() } else { path };
+        let sources = reading.files.iter().map(|f| (shown(f.path.display().to_string()), f.text.clone())).collect();
+        registry.add_read(algorithm, Place { word: word.to_string(), argument, file: shown(path), at }, sources);
     }
     Ok(())
 }

@@ -271,7 +271,7 @@ pub(crate) fn outline<P: Specified>() -> Algorithm {
         faults: None,
         rounds: P::Rounds::names().into_iter().zip(P::Rounds::messages()).map(round).collect(),
         functions: vec![],
-        specs: P::specs().into_iter().map(spec).collect(),
+        specs: P::specs().into_iter().map(spec).map(SpecText::marked).collect(),
         problems: vec![],
     }
 }
@@ -355,7 +355,7 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
     for SpecSource { name, kind, speaks, source, problem, doc } in texts.specs {
         let function = reader.read(&source)?.pop();
         let function = function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
-        specs.push(SpecText { name, kind, speaks, problem, doc, function });
+        specs.push(SpecText { name, kind, speaks, problem, doc, function }.marked());
     }
     no_cycles(&reader.functions)?;
     let mut algorithm = Algorithm {

@@ -24,6 +24,8 @@ pub(crate) mod encoding;
 pub mod explain;
 #[cfg(test)]
 pub(crate) mod sample;
+#[doc(hidden)]
+pub mod sometimes;
 pub mod sorts;
 pub mod text;
 pub mod transfer;
@@ -292,7 +294,7 @@ pub enum SpecKind {
     },
     /// `#[termination]`: what the last stage must imply.
     Termination,
-    /// No mark: a helper of the specification.
+    /// No mark: a helper of the specification. Also `#[sometimes]`: see [`SpecText::is_sometimes`].
     Helper,
 }
 

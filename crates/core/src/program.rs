@@ -14,6 +14,8 @@
 //! ```
 
 mod answer;
+#[doc(hidden)]
+pub mod branches;
 mod code;
 mod format;
 mod fragment;
@@ -84,7 +86,13 @@ impl Program {
     /// # Errors
     /// If the sorts of its text do not fit.
     pub fn new(algorithm: &Algorithm) -> Result<Program, SortError> {
+        Program::with_marks(algorithm, |_| branches::Marks::new())
+    }
+
+    /// The same with `marks` compiled into `send` and `update`.
+    fn with_marks(algorithm: &Algorithm, marks: impl FnOnce(&Typed) -> branches::Marks) -> Result<Program, SortError> {
         let typed = Typed::new(algorithm)?;
+        let marks = marks(&typed);
         let (mut resolver, coordinator) = Resolver::new(&typed);
         let (process, context, mailbox) = (Param::Known(Binding::Process), Param::Known(Binding::Context), Param::Known(Binding::Mailbox));
         let init = resolver.function(&typed.init, &[Param::Value, context.clone()]);
@@ -93,8 +101,8 @@ impl Program {
         let mut rounds = vec![];
         for round in &typed.rounds {
             rounds.push(RoundProgram {
-                send: resolver.function(&round.send, &[process.clone(), context.clone()]),
-                update: resolver.function(&round.update, &[Param::Value, mailbox.clone(), context.clone()]),
+                send: resolver.marked(&marks, &round.send, &[process.clone(), context.clone()]),
+                update: resolver.marked(&marks, &round.update, &[Param::Value, mailbox.clone(), context.clone()]),
                 ready: round.ready.as_ref().map(|f| resolver.function(f, &[process.clone(), mailbox.clone(), context.clone()])),
                 message: Format::of(&round.message),
                 may_block: round.ready.as_ref().is_some_and(|ready| ready.effects().contains(Effects::BLOCKS)),

@@ -57,6 +57,8 @@ pub enum Status {
     Unknown(String),
     /// Some part of it has no condition, and why.
     NotCovered(String),
+    /// It is marked `#[sometimes]`. Only a run can show it, and no proof relies on it.
+    LeftToCheck,
 }
 
 impl Status {
@@ -68,18 +70,23 @@ impl Status {
             Status::Refuted(_) => "refuted",
             Status::Unknown(_) => "unknown",
             Status::NotCovered(_) => "not covered",
+            Status::LeftToCheck => "left to check",
         }
     }
     /// Why it is not proved.
     pub fn reason(&self) -> Option<&str> {
         match self {
-            Status::Proved | Status::Assumed => None,
+            Status::Proved | Status::Assumed | Status::LeftToCheck => None,
             Status::Refuted(reason) | Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
         }
     }
     /// Whether other proofs may rely on it.
     pub fn is_established(&self) -> bool {
         matches!(self, Status::Proved | Status::Assumed)
+    }
+    /// Whether the prover has nothing left to do for it.
+    pub fn is_settled(&self) -> bool {
+        self.is_established() || *self == Status::LeftToCheck
     }
 }
 
@@ -112,7 +119,8 @@ impl Requirement {
             SpecKind::Liveness { .. } => "liveness",
             SpecKind::Progress { .. } => "progress",
             SpecKind::Termination => "termination",
-            SpecKind::Helper => "helper",
+            // Other helpers are no requirements.
+            SpecKind::Helper => "sometimes",
         }
     }
 }
@@ -136,7 +144,7 @@ pub struct Requirements {
 impl Requirements {
     pub(crate) fn new(algorithm: &Algorithm, problem: &Problem, coverage: &Coverage) -> Requirements {
         let subject = |condition: &Condition| coverage.subjects.get(&condition.name).copied().unwrap_or(Subject::Algorithm);
-        let marked = algorithm.specs.iter().enumerate().filter(|(_, spec)| spec.kind != SpecKind::Helper);
+        let marked = algorithm.specs.iter().enumerate().filter(|(_, spec)| spec.kind != SpecKind::Helper || spec.is_sometimes());
         let list = marked.map(|(index, spec)| {
             let is_assumption = match spec.kind {
                 SpecKind::Safety => problem.assumed.contains(&spec.name),
@@ -190,7 +198,9 @@ impl Requirements {
     /// The verdict, apart from the premises.
     fn own_status(&self, requirement: &Requirement, outcome: &dyn Fn(&str) -> Option<Outcome>) -> Status {
         let first = |wanted: Option<Outcome>| requirement.conditions.iter().find(|name| outcome(name) == wanted);
-        if let Some(name) = first(Some(Outcome::Refuted)) {
+        if requirement.kind == SpecKind::Helper {
+            Status::LeftToCheck
+        } else if let Some(name) = first(Some(Outcome::Refuted)) {
             Status::Refuted(name.clone())
         } else if let Some(gap) = requirement.gaps.first() {
             Status::NotCovered(gap.clone())

@@ -16,7 +16,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
-use heardof_syntax::parse::marks::MarkKind;
+use heardof_syntax::parse::marks::{Mark, MarkKind};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
@@ -111,7 +111,7 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         Err(error) => error,
     };
     let (name, at) = match &error {
-        DescribeError::Sort(error) => (error.function.clone(), error.at),
+        DescribeError::Sort(error) => (ir::sometimes::written_name(&error.function).to_string(), error.at),
         DescribeError::Ambiguous { function, second, .. } => (function.clone(), *second),
         DescribeError::Cycle { functions, at } => (functions.first().cloned().unwrap_or_default(), *at),
         DescribeError::Missing { .. } | DescribeError::Text { .. } => (String::new(), Pos::default()),
@@ -158,7 +158,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
         name: m.sig.ident.unraw().to_string(),
-        kind: kind(world, module, &m.mark.kind),
+        kind: kind(world, module, &m.mark),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
         problem: problem.map(str::to_string),
@@ -183,15 +183,16 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 }
 
 /// The mark as the core's kind.
-fn kind(world: &World<'_>, module: usize, kind: &MarkKind) -> ir::SpecKind {
+fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
     let names = |paths: &[Path]| {
         let name = |path| item_at(world, module, path).map_or_else(|| crate::paths::last_name(path), |round| name_of(world, round));
         paths.iter().map(name).collect::<Vec<_>>()
     };
-    match kind {
+    match &mark.kind {
         MarkKind::Initial => ir::SpecKind::Initial,
         MarkKind::Resilience => ir::SpecKind::Resilience,
         MarkKind::Safety => ir::SpecKind::Safety,
+        MarkKind::Property if mark.is_sometimes() => ir::SpecKind::Helper,
         MarkKind::Property => ir::SpecKind::Property,
         MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
         MarkKind::Termination => ir::SpecKind::Termination,

@@ -88,7 +88,7 @@ fn phase(stepper: &mut Stepper<'_>, rules: &[Numbered], explored: &Explored, sta
 
 /// For each node the number of its strongly connected component [Kosaraju]: backwards from the node that a search leaves last, what is
 /// reached and not yet taken is one component.
-fn components(edges: &Edges) -> Vec<usize> {
+pub fn components(edges: &Edges) -> Vec<usize> {
     let mut back = vec![vec![]; edges.len()];
     for (from, all) in edges.iter().enumerate() {
         all.iter().for_each(|to| back[*to].push(from));

@@ -4,6 +4,7 @@
 
 use super::cases::{Case, Size};
 use super::shown::show_found;
+use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
 use crate::explore::{Broken, Budget, Halt, Reach, explore};
 use crate::judge::Judge;
@@ -50,6 +51,8 @@ pub(super) struct Outcome {
     pub(super) runs_end: bool,
     pub(super) violations: Vec<Violation>,
     pub(super) coverage: Coverage,
+    /// Where `#[sometimes]` functions were satisfied.
+    pub(super) sightings: Sightings,
     /// The folded system was too large.
     pub(super) unfoldable: bool,
 }
@@ -78,7 +81,17 @@ impl Outcome {
             dead_ends: 0,
         };
         let coverage = Coverage::default();
-        Outcome { figures, good_stages: None, due: 0, admitted: 0, runs_end: false, violations: vec![], coverage, unfoldable: false }
+        Outcome {
+            figures,
+            good_stages: None,
+            due: 0,
+            admitted: 0,
+            runs_end: false,
+            violations: vec![],
+            coverage,
+            sightings: Sightings::default(),
+            unfoldable: false,
+        }
     }
 
     fn add(&mut self, other: Outcome) {
@@ -100,6 +113,7 @@ impl Outcome {
         self.runs_end |= other.runs_end;
         self.unfoldable |= other.unfoldable;
         self.coverage.merge(&other.coverage);
+        self.sightings.merge(&other.sightings);
         if !other.violations.is_empty() {
             self.violations = smallest_of_each(self.violations.drain(..).chain(other.violations).collect());
         }
@@ -194,6 +208,9 @@ impl Batch<'_> {
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
         outcome.runs_end = !explored.has_lasting_run(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
+        if !goals_only {
+            outcome.sightings = Sightings::of(size, stepper, &phases.any, &explored).map_err(halted)?;
+        }
         if !explored.found.is_empty() {
             // Liveness is not checked here, and the states after a stuck step are missing.
             let stuck = explored.found.iter().any(|found| matches!(found.what, Broken::Stuck(..)));

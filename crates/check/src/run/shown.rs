@@ -1,6 +1,7 @@
 //! Violations as runs that a person can follow.
 
-use super::Violation;
+use super::lasso::{Lasso, lasso};
+use super::{Violation, too_large};
 use crate::counterexample::{Counterexample, Round};
 use crate::explore::{Broken, Explored, Found};
 use crate::live::{Failed, Failure, Phases};
@@ -9,8 +10,8 @@ use crate::predicate::set_of;
 use crate::step::Stepper;
 use crate::waiting::Waiting;
 use heardof_core::Pid;
-use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_core::machine::Stuck;
+use heardof_core::ir::{Algorithm, Speaks, SpecKind};
+use heardof_core::machine::{Stuck, Subject};
 
 fn stuck(why: Stuck) -> CheckError {
     CheckError::Stuck { function: "a step of a counterexample".into(), why }
@@ -48,20 +49,117 @@ fn walk(
     };
     for (k, target) in path.iter().enumerate().skip(1) {
         let (stage, good) = rules(k);
-        let of_stage = if good { &phases.good[stage] } else { &phases.any };
-        let rule = &of_stage[stepper.round(&row) % stepper.rounds];
-        let found = stepper.concrete(&row, &explored.firsts, rule, target, false, good).map_err(stuck)?;
-        let Some(concrete) = found else {
-            return Err(CheckError::Unsupported {
-                what: format!("round {k} of a counterexample could not be made concrete; this is a defect of the checker"),
-            });
-        };
-        // Rounds that the text does not tell apart are numbered on.
-        let round = Round { number: k - 1, ..concrete.round };
-        run.rounds.push(round);
-        row = concrete.row;
+        row = extend(stepper, explored, phases, &mut run, &row, target, good.then_some(stage))?;
     }
     Ok((run, row))
+}
+
+/// Adds a round from `row` to a renaming of `target`, and returns that renaming. The round is good for `stage`, if there is one.
+fn extend(
+    stepper: &mut Stepper<'_>,
+    explored: &Explored,
+    phases: &Phases,
+    run: &mut Counterexample,
+    row: &[u32],
+    target: &[u32],
+    stage: Option<usize>,
+) -> Result<Vec<u32>, CheckError> {
+    let rule = &stage.map_or(&phases.any, |stage| &phases.good[stage])[stepper.round(row) % stepper.rounds];
+    let concrete = stepper.concrete(row, &explored.firsts, rule, target, false, stage.is_some()).map_err(stuck)?;
+    let concrete = concrete.ok_or_else(|| not_concrete(run))?;
+    // Rounds that the text does not tell apart are numbered on.
+    run.rounds.push(Round { number: run.rounds.len(), ..concrete.round });
+    Ok(concrete.row)
+}
+
+/// The run along `path`, which satisfies the `#[sometimes]` function `spec`.
+pub(super) fn show_path(
+    stepper: &mut Stepper<'_>,
+    phases: &Phases,
+    explored: &Explored,
+    spec: usize,
+    path: &[Vec<u32>],
+) -> Result<Counterexample, CheckError> {
+    match path.split_last() {
+        Some((last, before)) if stepper.set.machine.algorithm().specs[spec].speaks == Speaks::Step => {
+            let (mut run, row) = walk(stepper, explored, before, &|_| (0, false), phases)?;
+            last_step(stepper, explored, phases, &mut run, &row, last, (spec, true))?;
+            Ok(run)
+        }
+        _ => Ok(walk(stepper, explored, path, &|_| (0, false), phases)?.0),
+    }
+}
+
+/// Adds a round from `row` of which the two-state function `spec` is `wanted`, and returns the row after it. A renaming of `row` has such
+/// a step to `target`.
+fn last_step(
+    stepper: &mut Stepper<'_>,
+    explored: &Explored,
+    phases: &Phases,
+    run: &mut Counterexample,
+    row: &[u32],
+    target: &[u32],
+    (spec, wanted): (usize, bool),
+) -> Result<Vec<u32>, CheckError> {
+    let firsts = &explored.firsts;
+    let fits = |stepper: &Stepper<'_>, next: &[u32]| {
+        let value = stepper.set.machine.holds(spec, Subject::Step(&stepper.system(row, firsts), &stepper.system(next, firsts)));
+        value == Ok(wanted)
+    };
+    let mut target = target.to_vec();
+    stepper.canonical(&mut target).map_err(stuck)?;
+    let next = extend(stepper, explored, phases, run, row, &target, None)?;
+    if fits(stepper, &next) {
+        return Ok(next);
+    }
+    // The same state is also reached by a step in which the processes have other roles.
+    run.rounds.pop();
+    let (rule, mut steps) = (&phases.any[stepper.round(row) % stepper.rounds], vec![]);
+    // If a step is stuck, the exploration has seen only those before it.
+    let _ = stepper.successors(row, firsts, rule, &mut |aligned, _| steps.extend_from_slice(aligned));
+    let exact = steps.chunks(row.len()).find(|next| fits(stepper, next)).ok_or_else(|| not_concrete(run))?;
+    let concrete = stepper.concrete(row, firsts, rule, exact, true, false).map_err(stuck)?.ok_or_else(|| not_concrete(run))?;
+    run.rounds.push(Round { number: run.rounds.len(), ..concrete.round });
+    Ok(concrete.row)
+}
+
+fn not_concrete(run: &Counterexample) -> CheckError {
+    let what = format!("round {} of a run could not be made concrete; this is a defect of the checker", run.rounds.len());
+    CheckError::Unsupported { what }
+}
+
+/// The run along `lasso`, and the first round of its loop.
+fn show_lasso(
+    stepper: &mut Stepper<'_>,
+    phases: &Phases,
+    explored: &Explored,
+    lasso: &Lasso,
+) -> Result<(Counterexample, usize), CheckError> {
+    let (mut run, mut row) = walk(stepper, explored, &explored.path(lasso.start), &|_| (0, false), phases)?;
+    for step in &lasso.stem {
+        row = extend(stepper, explored, phases, &mut run, &row, explored.states.row(step.state), step.stage)?;
+    }
+    // A lap may end in a renaming of its first state. There are finitely many, so further laps return to one of them.
+    let mut laps: Vec<(Vec<u32>, usize)> = vec![];
+    loop {
+        if let Some((_, first)) = laps.iter().find(|(start, _)| *start == row) {
+            return Ok((run, *first));
+        }
+        laps.push((row.clone(), run.rounds.len()));
+        for step in &lasso.cycle {
+            row = extend(stepper, explored, phases, &mut run, &row, explored.states.row(step.state), step.stage)?;
+        }
+    }
+}
+
+/// What introduces the first round of a loop in [`Violation::explanation`]. `Violation` is frozen and has no field for it.
+const LOOP: &str = "; the run repeats for ever from round ";
+
+impl Violation {
+    /// The first round of the loop, if the run never terminates: the states after the last round are those before this one.
+    pub fn loop_start(&self) -> Option<usize> {
+        self.explanation.rsplit_once(LOOP)?.1.parse().ok()
+    }
 }
 
 /// What an exploration found.
@@ -72,13 +170,10 @@ pub(super) fn show_found(
     explored: &Explored,
     found: &Found,
 ) -> Result<Violation, CheckError> {
-    let mut path = explored.path(found.state);
-    if let Some(to) = &found.step_to {
-        let mut to = to.clone();
-        stepper.canonical(&mut to).map_err(stuck)?;
-        path.push(to);
+    let (mut run, mut row) = walk(stepper, explored, &explored.path(found.state), &|_| (0, false), phases)?;
+    if let (Some(to), Broken::Spec(spec)) = (&found.step_to, &found.what) {
+        row = last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?;
     }
-    let (mut run, row) = walk(stepper, explored, &path, &|_| (0, false), phases)?;
     let (property, kind, explanation) = match &found.what {
         Broken::Spec(spec) => {
             let spec = &a.specs[*spec];
@@ -119,6 +214,16 @@ pub(super) fn show_failure(
     explored: &Explored,
     failure: &Failure,
 ) -> Result<Violation, CheckError> {
+    // If states store the round number, none repeats.
+    if let Failed::Never(spec) = failure.what
+        && !stepper.set.facts.uses_round
+        && let Some(lasso) = lasso(stepper, phases, explored, spec).map_err(|halt| too_large(a, stepper.set.n, halt))?
+    {
+        let (run, first) = show_lasso(stepper, phases, explored, &lasso)?;
+        let property = a.specs[spec].name.clone();
+        let explanation = format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
+        return Ok(Violation { property, kind: "liveness", explanation, run });
+    }
     let mut path = explored.path(failure.state);
     let start = path.len();
     path.extend(failure.rounds.iter().cloned());

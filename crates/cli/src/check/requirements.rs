@@ -3,6 +3,7 @@
 //! Example: `not covered: termination - skipped by --no-liveness` leaves the verdict "holds"; any other reason makes it undecided.
 
 use crate::Verdict;
+use crate::counterexample::run_json;
 use crate::registry::Entry;
 use heardof_check::limits::{Cause, Incomplete};
 use heardof_check::{Assessment, Limit, Requirement, Status, Violation};
@@ -26,7 +27,9 @@ pub fn text<R>(assessment: &Assessment<R>) -> String {
         }
     }
     // The lines that need attention come last, next to the verdict.
-    statuses.sort_by_key(|status| (*status != Status::Assumed, *status != Status::Holds, *status == Status::Violated));
+    statuses.sort_by_key(|status| {
+        (*status != Status::Assumed, *status != Status::Holds, *status != Status::Reached, *status == Status::Violated)
+    });
     let mut out = String::new();
     for status in statuses {
         let names: Vec<&str> = assessment.requirements.iter().filter(|r| r.status == status).map(|r| r.name.as_str()).collect();
@@ -47,6 +50,9 @@ pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>
         let Requirement { name, kind, status, .. } = requirement;
         let reason = status.reason().map(|reason| reason.to_string());
         let mut out = json!({ "name": name, "mark": mark(kind), "verdict": status.word(), "reason": reason });
+        if *kind == SpecKind::Helper {
+            out["witness"] = requirement.witness.as_ref().map_or(Value::Null, run_json);
+        }
         if let Some((file, at)) = entry.place(name) {
             (out["file"], out["line"], out["column"]) = (json!(file), json!(at.line), json!(at.column));
         }
@@ -76,6 +82,7 @@ fn mark(kind: &SpecKind) -> &'static str {
         SpecKind::Liveness { .. } => "liveness",
         SpecKind::Progress { .. } => "progress",
         SpecKind::Termination => "termination",
-        SpecKind::Helper => "helper",
+        // Other helpers are no requirements.
+        SpecKind::Helper => "sometimes",
     }
 }

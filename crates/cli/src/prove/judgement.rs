@@ -57,7 +57,7 @@ pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settin
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
     withhold_unfounded(&mut requirements, entry, cross_check);
     // With `--only` the verdict is about the selected conditions.
-    let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_established());
+    let established = args.only.is_some() || requirements.iter().all(|(_, status)| status.is_settled());
     let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
     let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
     Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })

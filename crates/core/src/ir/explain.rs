@@ -99,7 +99,7 @@ fn fragment(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> Result<String,
 
 /// The types of the parameters of a specification function.
 fn parameter_types(algorithm: &Algorithm, spec: &SpecText) -> Result<Vec<Ty>, SortError> {
-    let Some(helper) = algorithm.spec(&spec.name).filter(|known| known.kind == SpecKind::Helper) else {
+    let Some(helper) = algorithm.spec(&spec.name).filter(|known| known.is_callable()) else {
         return Ok(super::sorts::spec_parameters(spec.speaks, &Ty::of(&algorithm.parameters)));
     };
     let resolution = Resolution::of(algorithm)?;
@@ -157,7 +157,7 @@ fn components(round: &typed::Round) -> Vec<String> {
 /// The notation inside `f`, which has the parameters of `spec`.
 fn of_spec<'a>(typed: &'a Typed, spec: &SpecText, f: &Function) -> Notation<'a> {
     match (&spec.kind, spec.speaks) {
-        (SpecKind::Helper, _) => of_helper(typed, f),
+        (SpecKind::Helper, _) if spec.is_callable() => of_helper(typed, f),
         (_, Speaks::Size) => Notation::inside(typed, f, [Meaning::Term("n".into()), Meaning::Parameters]),
         (_, Speaks::Step | Speaks::HeardTwice) => Notation::inside(typed, f, [Meaning::Round(""), Meaning::Round("′")]),
         (_, Speaks::State | Speaks::Heard | Speaks::StateHeard) => Notation::inside(typed, f, []),

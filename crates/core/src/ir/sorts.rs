@@ -24,7 +24,7 @@ pub mod typing;
 mod written;
 
 use super::ascription::{self, Ascription, Erased};
-use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind};
+use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks};
 use crate::datum::Sort;
 use crate::declarations::Declarations;
 use resolution::{Callee, Resolution};
@@ -110,7 +110,7 @@ pub(crate) fn resolve(algorithm: &Algorithm) -> Result<Resolution<'_>, SortError
 
 /// The functions that an algorithm can call.
 pub(crate) fn callable(algorithm: &Algorithm) -> impl Iterator<Item = &Function> {
-    algorithm.functions.iter().chain(algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function))
+    algorithm.functions.iter().chain(algorithm.specs.iter().filter(|s| s.is_callable()).map(|s| &s.function))
 }
 
 /// The types of the parameters of a marked function, in an algorithm with these parameters.
@@ -337,14 +337,14 @@ impl<'a> Inference<'a> {
             self.one(f, params, result)?;
         }
         for spec in &a.specs {
-            let params = match (&spec.kind, spec.speaks) {
-                (SpecKind::Helper, _) if self.is_instantiated(&spec.function) => continue,
-                (SpecKind::Helper, _) => {
+            let params = match (spec.is_callable(), spec.speaks) {
+                (true, _) if self.is_instantiated(&spec.function) => continue,
+                (true, _) => {
                     let Signature { params, result, .. } = self.signatures[&spec.function.name].clone();
                     self.unify(&result, &Ty::Bool)?;
                     params
                 }
-                (_, speaks) => spec_parameters(speaks, &self.own.parameters),
+                (false, speaks) => spec_parameters(speaks, &self.own.parameters),
             };
             self.one(&spec.function, params, Ty::Bool)?;
         }

@@ -109,6 +109,8 @@ pub(super) enum Code {
     Sync(Box<Count>),
     Method(Box<Method>),
     Stuck(Box<Stuck>),
+    /// Records that a branch is taken.
+    Mark(super::branches::Mark),
 }
 
 /// A struct, or a variant of an enum.

@@ -4,6 +4,7 @@ mod builtins;
 mod patterns;
 mod total;
 
+use super::branches::Marks;
 use super::code::{Code, Count, Each, Filter, Lambda, Local, Make, Messages, Place, Register, Root, Routine, Target, Test, Who};
 use super::value::{AnyValue, Bare};
 use crate::datum::Sort;
@@ -91,6 +92,8 @@ pub(super) struct Resolver<'a> {
     total: Total,
     /// The index in `helpers` of each helper, for each combination of arguments known at compile time.
     instances: BTreeMap<(usize, Vec<Param>), usize>,
+    /// The branches that the current function records.
+    marks: Option<&'a Marks>,
     pub(super) helpers: Vec<Routine>,
 }
 
@@ -98,7 +101,7 @@ impl<'a> Resolver<'a> {
     /// A resolver, and the code of `coordinator`. That comes first, so its helpers have the same indices in every resolver.
     pub(super) fn new(typed: &'a Typed) -> (Self, Option<Routine>) {
         let (next, most, total, instances) = Default::default();
-        let mut this = Resolver { typed, scope: vec![], assumed: vec![], next, most, total, instances, helpers: vec![] };
+        let mut this = Resolver { typed, scope: vec![], assumed: vec![], next, most, total, instances, marks: None, helpers: vec![] };
         let params = [Param::Value, Param::Value, Param::Known(Binding::Parameters)];
         let coordinator = typed.coordinator.as_ref().map(|f| this.function(f, &params));
         this.total = Total::with(coordinator.as_ref().map(|routine| &routine.body));
@@ -107,6 +110,18 @@ impl<'a> Resolver<'a> {
 
     pub(super) fn function(&mut self, function: &'a Function, params: &[Param]) -> Routine {
         self.routine(function.params.iter().zip(params.iter().cloned()), function.body.as_ref())
+    }
+
+    /// A function that records its branches. It gets its own copies of its helpers, so that other callers record nothing.
+    pub(super) fn marked(&mut self, marks: &'a Marks, function: &'a Function, params: &[Param]) -> Routine {
+        if marks.is_empty() {
+            return self.function(function, params);
+        }
+        let unmarked = std::mem::take(&mut self.instances);
+        self.marks = Some(marks);
+        let routine = self.function(function, params);
+        (self.instances, self.marks) = (unmarked, None);
+        routine
     }
 
     pub(super) fn routine(&mut self, params: impl Iterator<Item = (&'a Variable, Param)>, body: Result<&'a Expr, &String>) -> Routine {
@@ -156,7 +171,11 @@ impl<'a> Resolver<'a> {
         self.term(e).count()
     }
     fn term(&mut self, e: &'a Expr) -> Term {
-        self.resolved(e).unwrap_or_else(|stuck| Term::Code(Code::Stuck(Box::new(stuck))))
+        let term = self.resolved(e).unwrap_or_else(|stuck| Term::Code(Code::Stuck(Box::new(stuck))));
+        match self.marks.and_then(|marks| marks.get(&std::ptr::from_ref(e))) {
+            Some(mark) => Term::Code(Code::Block([Code::Mark(mark.clone()), term.code()].into())),
+            None => term,
+        }
     }
 
     fn resolved(&mut self, e: &'a Expr) -> Resolved<Term> {

@@ -315,6 +315,10 @@ impl<'a> Frame<'a> {
             Code::Send(send) => self.send(send)?,
             Code::Sync(count) => answer::of_progress(Progress::Sync(self.count(count)? as usize)),
             Code::Method(method) => return self.method(method),
+            Code::Mark(mark) => {
+                mark.set();
+                AnyValue::UNIT
+            }
             Code::Stuck(stuck) => return Err(stuck.clone()),
         })
     }

@@ -5,7 +5,7 @@ use super::{names, problem_marker, source, with_item, with_supertraits};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Marked};
 use heardof_syntax::mentions::Owner;
-use heardof_syntax::parse::marks::MarkKind;
+use heardof_syntax::parse::marks::{Mark, MarkKind};
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::Path;
@@ -68,7 +68,7 @@ fn specs_body(problems: &[Path], registered: impl Iterator<Item = TokenStream>) 
 /// The expression `Spec { .. }` of one marked function. It has the span of the function, so that `rustc` reports a wrong signature there.
 pub fn register(marked: &Marked, problem: Option<&str>, path: &TokenStream, errors: &Errors) -> TokenStream {
     let Marked { sig, mark, doc, text } = marked;
-    let (name, kind, source) = (sig.ident.unraw().to_string(), kind(&mark.kind), source([text], errors));
+    let (name, kind, source) = (sig.ident.unraw().to_string(), kind(mark), source([text], errors));
     let problem = match problem {
         Some(problem) => quote!(::heardof::__private::std::option::Option::Some(#problem)),
         None => quote!(::heardof::__private::std::option::Option::None),
@@ -86,15 +86,16 @@ pub fn register(marked: &Marked, problem: Option<&str>, path: &TokenStream, erro
 }
 
 /// The mark as a value of the core's `SpecKind`.
-fn kind(kind: &MarkKind) -> TokenStream {
+fn kind(mark: &Mark) -> TokenStream {
     let rounds = |paths: &[Path]| {
         let names = paths.iter().map(|round| quote_spanned!(round.span()=> ::heardof::__private::round_name::<Self, #round>()));
         quote!(::heardof::__private::std::vec![#(#names),*])
     };
-    let variant = match kind {
+    let variant = match &mark.kind {
         MarkKind::Initial => quote!(Initial),
         MarkKind::Resilience => quote!(Resilience),
         MarkKind::Safety => quote!(Safety),
+        MarkKind::Property if mark.is_sometimes() => quote!(Helper),
         MarkKind::Property => quote!(Property),
         MarkKind::Lemma(paths) => {
             let rounds = rounds(paths);

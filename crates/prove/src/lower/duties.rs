@@ -66,7 +66,7 @@ impl<'a> Assembly<'a> {
     fn asked(&mut self, spec: usize) {
         let name = self.name(spec);
         match &self.algorithm.specs[spec].kind {
-            // Where it is used it is a part of what uses it.
+            // A helper is a part of the function that calls it, and `#[sometimes]` is left to the checker.
             SpecKind::Helper => {}
             SpecKind::Resilience => self.owe_all(spec, name, When::At(Place::HERE), &mut |all| {
                 if injected(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
@@ -178,7 +178,8 @@ impl<'a> Assembly<'a> {
 
     /// Functions of the specification that no condition uses because they have no formula, with the reason.
     pub(super) fn without_formula(&mut self) {
-        for spec in 0..self.algorithm.specs.len() {
+        let algorithm = self.algorithm;
+        for spec in (0..algorithm.specs.len()).filter(|spec| !algorithm.source.specs[*spec].is_sometimes()) {
             let when = self.when(spec, self.algorithm.rounds.len() - 1);
             if let Err(trouble) = self.spec(spec, when) {
                 let name = self.name(spec);

@@ -11,8 +11,8 @@ use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
 /// The names of the marks.
-pub(crate) const MARKS: [&str; 9] =
-    ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination"];
+pub(crate) const MARKS: [&str; 10] =
+    ["property", "invariant", "lemma", "progress", "safety", "liveness", "initial", "resilience", "termination", "sometimes"];
 
 /// The documentation: lines trimmed, joined by line breaks.
 pub fn doc(attrs: &[Attribute]) -> String {

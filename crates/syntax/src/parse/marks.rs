@@ -19,7 +19,7 @@ pub enum MarkKind {
     Resilience,
     /// `#[safety]`
     Safety,
-    /// `#[property]`
+    /// `#[property]`, or `#[sometimes]`, which has the same arguments: see [`Mark::is_sometimes`]
     Property,
     /// `#[lemma(rounds(A, B))]`; no rounds: all
     Lemma(Vec<Path>),
@@ -53,6 +53,13 @@ pub struct Mark {
     pub name: Ident,
     /// What it says.
     pub kind: MarkKind,
+}
+
+impl Mark {
+    /// Whether it is `#[sometimes]`. [`MarkKind`] is frozen and has no variant for it.
+    pub fn is_sometimes(&self) -> bool {
+        self.name == "sometimes"
+    }
 }
 
 /// The highest stage of progress. Every stage up to the highest that is written costs the tools a good phase.
@@ -211,7 +218,7 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
         ("progress", _, None) => {
             return Err(syn::Error::new_spanned(attr, "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`"));
         }
-        ("property", ..) => MarkKind::Property,
+        ("property" | "sometimes", ..) => MarkKind::Property,
         ("lemma", ..) => MarkKind::Lemma(rounds),
         ("safety", ..) => MarkKind::Safety,
         ("initial", ..) => MarkKind::Initial,

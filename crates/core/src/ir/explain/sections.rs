@@ -45,6 +45,7 @@ pub(super) fn specification(listing: &mut Listing, typed: &Typed) {
     predicates(listing, typed);
     good_phases(listing, typed);
     properties(listing, typed);
+    sometimes(listing, typed);
     invariants(listing, typed);
     lemmas(listing, typed);
     ladder(listing, typed);
@@ -119,6 +120,14 @@ fn properties(listing: &mut Listing, typed: &Typed) {
     if !own.is_empty() {
         listing.line(0, text("Properties"));
         own.into_iter().for_each(|spec| entry(listing, 1, typed, spec));
+        listing.blank();
+    }
+}
+
+fn sometimes(listing: &mut Listing, typed: &Typed) {
+    if typed.source.sometimes().next().is_some() {
+        listing.line(0, text("In some run"));
+        typed.source.sometimes().for_each(|(_, spec)| entry(listing, 1, typed, spec));
         listing.blank();
     }
 }

@@ -1,0 +1,131 @@
+//! Why a process reaches its state in a round of a run. The machine answers: its `update` is run again with messages removed or added.
+//!
+//! Example: a process receives 1 from p1, p2 and p3, and decides. It does not decide without one of them, so all three are causes. It would
+//! adopt 0 with the message of p0, so that one is reported as lost.
+
+use super::{Counterexample, Scene};
+use heardof_core::machine::{Machine, Moment};
+use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::{Datum, Pid};
+
+/// The causes of all steps of a round.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct RoundCauses {
+    /// The coordinator of the phase.
+    pub coordinator: Pid,
+    /// For each process; empty for one that is Byzantine or has halted.
+    pub processes: Vec<Causes>,
+}
+
+/// What decides the next state of one process.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Causes {
+    /// If the state changes: received messages that lead to the same state without the others. Each is needed among these, or in the whole
+    /// mailbox. If the state stays: the forged messages that keep it so.
+    pub messages: Vec<Message>,
+    /// Messages that were sent to the process and not received, if the state would be another with one or all of them.
+    pub lost: Vec<Message>,
+    /// The coin, if the other side leads to another state.
+    pub coin: Option<bool>,
+    /// The request, if the state would be another without it.
+    pub request: Option<Datum>,
+    /// Whether the process could also reach another state by breaking a tie or making a choice differently.
+    pub has_choice: bool,
+}
+
+/// A message to a process.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Message {
+    /// The sender.
+    pub from: Pid,
+    /// The message.
+    pub value: Datum,
+    /// Whether it was altered, or its sender is Byzantine.
+    pub is_forged: bool,
+}
+
+impl Counterexample {
+    /// The causes of each round.
+    ///
+    /// # Errors
+    /// If the run does not [replay](Counterexample::replay) on `machine`.
+    pub fn causes(&self, machine: &dyn Machine) -> Result<Vec<RoundCauses>, String> {
+        self.replay(machine)?;
+        let of_round = |k: usize| {
+            let scene = Scene::new(machine, self, k)?;
+            let of_process = |p: Pid| if scene.active.contains(&p) { scene.causes(p) } else { Ok(Causes::default()) };
+            Ok(RoundCauses { coordinator: scene.coordinator, processes: Pid::all(self.n).map(of_process).collect::<Result<_, String>>()? })
+        };
+        (0..self.rounds.len()).map(of_round).collect()
+    }
+}
+
+type Messages = [(Pid, Datum)];
+
+impl Scene<'_> {
+    fn causes(&self, p: Pid) -> Result<Causes, String> {
+        let (heard, moment, i) = (self.heard(p)?, self.moment(p), p.index());
+        let after = &self.round.after[i];
+        let reaches = |messages: &Messages, at: &Moment<'_>| self.outcomes(messages, at).any(|state| state.as_ref() == Some(after));
+        let suffices = |messages: &Messages| reaches(messages, &moment);
+        let without = |messages: &Messages, q: Pid| messages.iter().filter(|(from, _)| *from != q).cloned().collect::<Vec<_>>();
+        let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
+
+        let mut needed = vec![];
+        for (q, _) in &heard {
+            let mut others = without(&heard, *q);
+            let mut is_needed = !suffices(&others);
+            if is_forged(*q) && self.active.contains(q) {
+                // An altered message also matters by displacing the one that was sent.
+                others.extend(self.sent(*q, p)?.map(|original| (*q, original)));
+                is_needed |= !suffices(&others);
+            }
+            needed.extend(is_needed.then_some(*q));
+        }
+        let mut kept = heard.clone();
+        if self.before[i] == *after {
+            kept.retain(|(q, _)| is_forged(*q) && needed.contains(q));
+        } else {
+            // `update` need not be monotonic, so each removal may allow one that failed before.
+            while let Some(fewer) =
+                kept.iter().rev().filter(|(q, _)| !needed.contains(q)).map(|(q, _)| without(&kept, *q)).find(|fewer| suffices(fewer))
+            {
+                kept = fewer;
+            }
+        }
+
+        let mut missing = vec![];
+        for q in self.active.iter().copied().filter(|q| !self.round.heard[i].contains(q)) {
+            missing.extend(self.sent(q, p)?.map(|message| (q, message)));
+        }
+        let matters = |more: &Messages| !suffices(&[&heard, more].concat());
+        let mut lost: Vec<_> = missing.iter().filter(|message| matters(std::slice::from_ref(message))).cloned().collect();
+        if lost.is_empty() && matters(&missing) {
+            lost = missing;
+        }
+
+        let message = |(from, value): (Pid, Datum)| Message { from, value, is_forged: is_forged(from) };
+        Ok(Causes {
+            messages: kept.into_iter().map(message).collect(),
+            lost: lost.into_iter().map(message).collect(),
+            coin: self.round.coins[i].filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
+            request: moment.request.filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() })).cloned(),
+            has_choice: self.outcomes(&heard, &moment).any(|state| state.as_ref() != Some(after)),
+        })
+    }
+
+    /// The next state for each way to break ties; `None` where `update` is stuck.
+    fn outcomes<'a>(&'a self, messages: &Messages, at: &'a Moment<'a>) -> impl Iterator<Item = Option<Datum>> + use<'a> {
+        let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
+        let mut script = Some(vec![]);
+        std::iter::from_fn(move || {
+            let tape = Tape::new(script.take()?);
+            let state = self.update(&mailbox.clone().with_ties(tape.clone()), at).ok();
+            script = tape.next_script();
+            Some(state)
+        })
+    }
+}

@@ -1,0 +1,158 @@
+//! The branches of `send`, `update` and their helpers that no run of a check took.
+//!
+//! The check runs on [`Recorder::machine`], so every call counts, in whichever part of the search it is made. A reduction skips only
+//! calls that equal another one up to the names of processes, and those take the same branches.
+//!
+//! Example: `raft.rs:97:9: the condition is never true (update of Ack)`.
+
+use crate::registry::Entry;
+use heardof_check::{Assessment, Report};
+use heardof_core::ir::Algorithm;
+use heardof_core::machine::{Machine, Moment, Stuck, Subject};
+use heardof_core::mailbox::{Mailbox, Outbox, Tape};
+use heardof_core::process::{Faults, Progress};
+use heardof_core::program::Program;
+use heardof_core::program::branches::{Branch, Branches, Way};
+use heardof_core::{Datum, Phase, Pid};
+use serde_json::{Value, json};
+
+/// Runs an algorithm and records its branches.
+pub struct Recorder<'a> {
+    entry: &'a Entry,
+    /// Whether the results come from the compiled functions. The program then repeats the calls that may take a new branch.
+    is_compiled: bool,
+    program: Program,
+    branches: Branches,
+}
+
+impl<'a> Recorder<'a> {
+    /// With `interpret`, compiled functions are not used.
+    pub fn new(entry: &'a Entry, interpret: bool) -> Result<Self, crate::Failure> {
+        let recording = Program::recording(entry.machine.algorithm());
+        let (program, branches) = recording.map_err(|error| crate::Failure::usage(format!("{}: {error}", entry.name)))?;
+        Ok(Recorder { entry, is_compiled: entry.is_compiled && !interpret, program, branches })
+    }
+
+    /// The machine to check.
+    pub fn machine(&self) -> &dyn Machine {
+        if self.is_compiled { self } else { &self.program }
+    }
+
+    /// The lines of the report; none if every branch was taken.
+    pub fn text(&self, assessment: &Assessment<Report>) -> String {
+        let Some(bounds) = bounds(&assessment.report) else { return String::new() };
+        let mut out = String::new();
+        for branch in self.branches.untaken() {
+            if out.is_empty() {
+                out += &format!("branches that no explored run took ({bounds}):\n");
+            }
+            let place = match self.file(branch) {
+                Some(file) => format!("{file}:{}:{}", branch.at.line, branch.at.column),
+                None => format!("line {}", branch.at.line),
+            };
+            let round = branch.round.as_ref().map_or(String::new(), |round| format!(" of {round}"));
+            out += &format!("  {place}: {}, in `{}`{round}\n", description(branch.way), branch.function);
+        }
+        if self.branches.has_native() {
+            out += "note: branches are not recorded in helpers, nor in a `send` or `update` that uses native code\n";
+        }
+        out
+    }
+
+    /// The field `branches` of `--json`.
+    pub fn json(&self, assessment: &Assessment<Report>) -> Value {
+        let Some(bounds) = bounds(&assessment.report) else { return Value::Null };
+        let one = |branch: &Branch| {
+            json!({
+                "function": branch.function, "round": branch.round, "file": self.file(branch), "line": branch.at.line,
+                "column": branch.at.column, "branch": name(branch.way),
+            })
+        };
+        json!({ "bounds": bounds, "untaken": self.branches.untaken().map(one).collect::<Vec<_>>(), "native": self.branches.has_native() })
+    }
+
+    /// The file of a branch. Positions in the IR name no file, so it is the only one that has the keyword there and the function.
+    fn file(&self, branch: &Branch) -> Option<&str> {
+        let keyword = if matches!(branch.way, Way::Arm(_)) { "match" } else { "if" };
+        let has_branch = |text: &str| {
+            let line = text.lines().nth((branch.at.line as usize).checked_sub(1)?)?;
+            let rest: String = line.chars().skip((branch.at.column as usize).checked_sub(1)?).collect();
+            Some(rest.starts_with(keyword) && text.contains(&branch.function))
+        };
+        let mut files = self.entry.sources.iter().filter(|(_, text)| has_branch(text) == Some(true));
+        files.next().filter(|_| files.next().is_none()).map(|(file, _)| file.as_str())
+    }
+}
+
+/// The runs that were explored, such as `n = 1..2: all rounds; n = 3: 8 rounds`. A violation makes the list pointless, and may have
+/// ended the search.
+fn bounds(report: &Report) -> Option<String> {
+    if report.figures.is_empty() || !report.violations.is_empty() {
+        return None;
+    }
+    // Of several values of the parameters, the one with the fewest rounds sets the bound.
+    let of_size = |rows: &[heardof_check::Figures]| (rows[0].n, rows.iter().filter_map(|row| row.rounds).min());
+    let sizes: Vec<_> = report.figures.chunk_by(|one, next| one.n == next.n).map(of_size).collect();
+    let range = |sizes: &[(usize, Option<usize>)]| {
+        let ((first, rounds), (last, _)) = (sizes[0], sizes[sizes.len() - 1]);
+        let sizes = if first == last { first.to_string() } else { format!("{first}..{last}") };
+        format!("n = {sizes}: {} rounds", rounds.map_or("all".into(), |rounds| rounds.to_string()))
+    };
+    Some(sizes.chunk_by(|one, next| one.0 + 1 == next.0 && one.1 == next.1).map(range).collect::<Vec<_>>().join("; "))
+}
+
+fn name(way: Way) -> String {
+    match way {
+        Way::Then => "then".into(),
+        Way::Else => "else".into(),
+        Way::Arm(k) => format!("arm {}", k + 1),
+    }
+}
+
+fn description(way: Way) -> String {
+    match way {
+        Way::Then => "the condition is never true".into(),
+        Way::Else => "the condition is never false".into(),
+        Way::Arm(k) => format!("arm {} is never chosen", k + 1),
+    }
+}
+
+/// The compiled functions. The result of a repeated call is not needed: tests compare the two machines.
+impl Machine for Recorder<'_> {
+    fn algorithm(&self) -> &Algorithm {
+        self.entry.machine.algorithm()
+    }
+    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
+        self.entry.machine.init(input, at)
+    }
+    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
+        self.entry.machine.halted(state)
+    }
+    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
+        self.entry.machine.coordinator(phase, n, parameters)
+    }
+    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
+        self.entry.machine.faults(parameters)
+    }
+    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+        if self.branches.is_send_open(k) {
+            let _ = self.program.send(k, state, &at.clone());
+        }
+        self.entry.machine.send(k, state, at)
+    }
+    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+        let next = self.entry.machine.update(k, state, mailbox, at)?;
+        if self.branches.is_update_open(k) {
+            // The first call has used up the tape.
+            let ties = Tape::new(mailbox.tape().map_or(vec![], |tape| tape.script()));
+            let _ = self.program.update(k, state, &mailbox.clone().with_ties(ties), &at.clone());
+        }
+        Ok(next)
+    }
+    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+        self.entry.machine.ready(k, state, mailbox, at)
+    }
+    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
+        self.entry.machine.holds(spec, of)
+    }
+}
