@@ -49,6 +49,10 @@ impl Effects {
     pub const BLOCKS: Effects = Effects(1 << 18);
     /// Calls a `#[native]` function.
     pub const NATIVE: Effects = Effects(1 << 19);
+    /// Takes an arbitrary element of a set. Only `update` may, and not inside a closure.
+    pub const CHOICE: Effects = Effects(1 << 20);
+    /// Lets the adversary choose the coordinator. Only `coordinator` may, with nothing else in its body.
+    pub const ANY_COORDINATOR: Effects = Effects(1 << 21);
     /// Every effect: what a `#[native]` function may do.
     pub const ALL: Effects = Effects(u32::MAX);
 

@@ -98,6 +98,7 @@ table! {
         Coin "coin" () -> Bool, [], [COIN];
         Request "request" () -> Opt(&Ref(&Request)), [], [REQUEST];
         Processes "processes" () -> Set(&Pid), [], [];
+        ChooseFrom "choose_from" (Arg(Ref(&Set(&A)))) -> Opt(&A), [], [TIE, CHOICE];
     }
 
     /// A method of `Mailbox`.
@@ -225,6 +226,7 @@ table! {
         IsFirst "is_first" () -> Bool, [], [];
         Rotate "rotate" (Arg(Usize)) -> Pid, [], [NUMBERING];
         RotateFrom "rotate_from" (Arg(Pid), Arg(Usize)) -> Pid, [], [NUMBERING];
+        AnyProcess "any_process" (Arg(Usize)) -> Pid, [], [NUMBERING, ANY_COORDINATOR];
     }
 
     /// A method of `Pid`.

@@ -16,7 +16,7 @@ use crate::tree::{
     Binding, DataType, Integer, Item, Kind, Node, Part, Role, STATE_NAME, Slot, Source, Symbol, Ty, Variant, code, separated,
 };
 use expression::Inference::Expected;
-use heardof_builtins::Builtin;
+use heardof_builtins::{Builtin, Effects};
 use scope::Scope;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -282,7 +282,11 @@ impl Generator {
             parts.extend(code![self.optional(halted)]);
         }
         let parameters = ("parameters", self.parameters.clone().reference());
-        if self.chance(15, 5) {
+        if let Some(operation) = self.wanted_with(Effects::ANY_COORDINATOR) {
+            self.used.insert(operation);
+            let head = code!["fn coordinator(phase: Phase, n: usize, _: ", &parameters.1, ") -> Pid {\n"];
+            parts.extend(code![self.optional(code![head, "phase.", operation.name(), "(n)\n}\n"])]);
+        } else if self.chance(15, 5) {
             let coordinator = self.function("coordinator", &[("phase", Ty::Phase), ("n", Ty::USIZE), parameters.clone()], &Ty::Pid, 2);
             parts.extend(code![self.optional(coordinator)]);
         }
@@ -310,7 +314,7 @@ impl Generator {
         let (list, mut scope) = self.signature(&[mailbox.clone(), context.clone()]);
         let p = self.bind(&mut scope, "p", state.1.clone(), Binding::Mutable);
         let observation = flag.map(|flag| code![self.observation(&scope, p, flag)]).unwrap_or_default();
-        let body = code![observation, self.statements(&scope, 2)];
+        let body = code![observation, self.wanted_choice(&scope, p).unwrap_or_default(), self.statements(&scope, 2)];
         let update = code!["fn update(", Part::Declare(p), ": &mut ", STATE_NAME, ", ", list, ") {\n", body, "}\n"];
         let mut parts = code!["pub struct ", Part::Declare(name), ";\n\n#[round]\nimpl Round<", STATE_NAME, "> for ", Part::Declare(name)];
         parts.extend(code![" {\ntype Message = ", &message, ";\n", send, update]);

@@ -63,6 +63,9 @@ pub struct Round {
 impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
+        if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())? {
+            return self.replay(&scheduled);
+        }
         for (k, round) in self.rounds.iter().enumerate() {
             let scene = Scene::new(machine, self, k)?;
             let mut after = scene.before.to_vec();

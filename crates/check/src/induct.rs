@@ -71,6 +71,9 @@ pub fn induction(
 /// # Errors
 /// If the options are invalid, the algorithm is outside what the checker covers, or a specification function has no result.
 pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Assessment<InductionReport>, CheckError> {
+    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+        return assess_induction(&scheduled, options, monitor);
+    }
     options.validate()?;
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
@@ -161,7 +164,9 @@ fn tasks(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize, sign
             let interchangeable =
                 facts.asymmetric.is_none() && a.faults.is_none() && typed.as_ref().is_ok_and(|typed| !reads_parameters(typed, k));
             let mut leaders = BTreeSet::new();
-            for d in &all {
+            let scheduled: Result<Vec<_>, _> = all.iter().map(|d| crate::coordinators::schedules(a, facts, n, d, phase + 1)).collect();
+            let interchangeable = interchangeable && !heardof_core::ir::schedule::is_scheduled(a);
+            for d in &scheduled?.concat() {
                 poll(a, n, signals)?;
                 let stuck = |why| CheckError::Stuck { function: "coordinator".into(), why };
                 let apart = facts.told_apart(machine, n, d, phase * a.rounds.len(), phase + 1).map_err(stuck)?;

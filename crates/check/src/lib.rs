@@ -13,6 +13,7 @@
 //!
 //! A check covers only the sizes that it reports: it is not a proof.
 
+pub mod coordinators;
 pub mod counterexample;
 mod ending;
 mod error;

@@ -6,10 +6,14 @@
 //! are run from *all* reachable states until every state has terminated; their number is the reported bound. If states store the
 //! round number, none repeats, and a run that has not terminated at the last explored round is only a suspicion ([`Failure::certain`]).
 //!
+//! The phases between good ones are arbitrary, except that they satisfy the `eventually_always` predicates. If there are no others, good
+//! phases follow each other directly, and stages need not be stable.
+//!
 //! Worked example: One-Third Rule has two stages, and the measured bound is 2: a good round makes all estimates equal, another decides.
 
 pub(crate) mod cycle;
 mod halted;
+mod lasting;
 
 use crate::explore::{Explored, Halt};
 use crate::hash::States;
@@ -30,6 +34,15 @@ pub struct Phases {
     pub good: Vec<Vec<Numbered>>,
     /// Any phase.
     pub any: Vec<Numbered>,
+    /// A phase that satisfies the `eventually_always` predicates, if there are some.
+    pub lasting: Option<Vec<Numbered>>,
+}
+
+impl Phases {
+    /// The rules of a good phase of a stage, or of a phase between good ones.
+    pub fn rules(&self, stage: Option<usize>) -> &[Numbered] {
+        stage.map_or(self.lasting.as_ref().unwrap_or(&self.any), |stage| &self.good[stage])
+    }
 }
 
 /// What was found about liveness, over all reachable states of one exploration.
@@ -55,10 +68,17 @@ pub struct Failure {
     pub state: usize,
     /// The phases after it, as rows after each round.
     pub rounds: Vec<Vec<u32>>,
-    /// The stage whose good phase it was; `None` for an arbitrary phase.
+    /// The stage whose good phase it was; `None` for a phase between good ones.
     pub stage: Option<usize>,
     /// Whether the failure stands however many phases are explored.
     pub certain: bool,
+}
+
+impl Failure {
+    /// A certain failure.
+    fn new(what: Failed, state: usize, rounds: Vec<Vec<u32>>, stage: Option<usize>) -> Failure {
+        Failure { what, state, rounds, stage, certain: true }
+    }
 }
 
 /// What failed.
@@ -154,8 +174,14 @@ impl Liveness {
             }
         }
         let laddered = reach.ladder && has_ladder(a);
-        if !laddered && !stepper.set.facts.uses_round {
+        // `leads_to` has covered consecutive good phases.
+        if !laddered && !stepper.set.facts.uses_round && !a.has_consecutive_good_phases() {
             live.goes_round(stepper, judge, phases, explored, &boundary, &terminations)?;
+        }
+        for spec in terminations.iter().copied() {
+            if lasting::may_end(stepper, judge, phases, explored, &boundary, spec, reach.rounds)? {
+                live.coverage.doubt(spec, Reason::GoodPhasesEnd);
+            }
         }
         let is_blocked = live.failures.iter().any(|failure| matches!(failure.what, Failed::Blocked(_)));
         live.coverage.doubt_all(a, |kind| is_blocked && matches!(kind, SpecKind::Progress { .. }), Reason::Blocked);
@@ -194,7 +220,7 @@ impl Liveness {
             let (from, end) = (with_room(stepper, &from), at_end(a, number));
             self.climb(stepper, judge, phases, explored, &from, Some(stage), &end)?;
             reached = satisfying(stepper, judge, explored, boundary, &end)?;
-            if !end.is_empty() {
+            if !end.is_empty() && !a.has_consecutive_good_phases() {
                 let from = with_room(stepper, &reached);
                 self.climb(stepper, judge, phases, explored, &from, None, &end)?;
             }
@@ -202,7 +228,7 @@ impl Liveness {
         for spec in marked(a, |kind| *kind == SpecKind::Termination && has_ladder(a)) {
             for state in reached.iter().copied() {
                 if !all_hold(stepper, judge, &[spec], explored.states.row(state), &explored.firsts)? {
-                    self.fail(Failure { what: Failed::Termination(spec), state, rounds: vec![], stage: None, certain: true });
+                    self.fail(Failure::new(Failed::Termination(spec), state, vec![], None));
                 }
             }
         }
@@ -255,7 +281,7 @@ impl Liveness {
         end: &[usize],
     ) -> Result<(), Halt> {
         let a = stepper.set.machine.algorithm();
-        let rules = stage.map_or(&phases.any, |stage| &phases.good[stage]);
+        let rules = phases.rules(stage);
         let mut first = States::new(stepper.width());
         from.iter().for_each(|k| {
             first.insert(explored.states.row(*k));
@@ -289,7 +315,7 @@ impl Liveness {
                         let what = if stage.is_some() { Failed::Step(*spec) } else { Failed::Stable(*spec) };
                         let (start, rounds) = trace(&layers, row);
                         let state = explored.states.get(&start).unwrap_or(0);
-                        self.fail(Failure { what, state, rounds, stage, certain: true });
+                        self.fail(Failure::new(what, state, rounds, stage));
                     }
                 }
             }
@@ -320,7 +346,7 @@ impl Liveness {
                         if !all_hold(stepper, judge, &[*spec], rows.row(k), &explored.firsts)? {
                             let (start, rounds) = trace(layers, k);
                             let state = explored.states.get(&start).unwrap_or(0);
-                            self.fail(Failure { what: Failed::Blocked(*spec), state, rounds, stage: Some(stage), certain: true });
+                            self.fail(Failure::new(Failed::Blocked(*spec), state, rounds, Some(stage)));
                         }
                     }
                 }
@@ -377,7 +403,7 @@ impl Liveness {
         for (state, certain) in untold {
             for spec in terminations {
                 if !all_hold(stepper, judge, &[*spec], explored.states.row(state), &explored.firsts)? {
-                    self.fail(Failure { what: Failed::Left(*spec), state, rounds: vec![], stage: None, certain });
+                    self.fail(Failure { certain, ..Failure::new(Failed::Left(*spec), state, vec![], None) });
                 }
             }
         }
@@ -455,7 +481,7 @@ impl Liveness {
                     if !all_hold(stepper, judge, &[*spec], &row, &explored.firsts)? {
                         let state = explored.states.get(&start).unwrap_or(0);
                         let (rounds, stage) = (rounds.clone(), Some(stage));
-                        self.fail(Failure { what: Failed::Never(*spec), state, rounds, stage, certain: !uses_round });
+                        self.fail(Failure { certain: !uses_round, ..Failure::new(Failed::Never(*spec), state, rounds, stage) });
                     }
                 }
                 return Ok(());

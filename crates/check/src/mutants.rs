@@ -30,7 +30,7 @@ pub use surface::with_references;
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
-use heardof_core::typed::{Builtin, FunctionOp, Resolution};
+use heardof_core::typed::{Builtin, Effects, FunctionOp, Resolution};
 use operators::{Change, Role, propose};
 use scope::{Part, Scope};
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,7 +77,11 @@ pub fn generate(algorithm: &Algorithm) -> Vec<Mutant> {
 /// The functions that are mutated, with their names in ids.
 fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, String)> {
     let mut parts = vec![(Part::Init, "init".to_string()), (Part::Halted, "halted".to_string())];
-    parts.push((Part::Coordinator, "coordinator".to_string()));
+    // An arbitrary coordinator already behaves like each of its mutants.
+    let is_arbitrary = |e: &Expr| resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ANY_COORDINATOR));
+    if !algorithm.coordinator.iter().flat_map(|function| &function.body).any(|body| body.any(&is_arbitrary)) {
+        parts.push((Part::Coordinator, "coordinator".to_string()));
+    }
     for (k, round) in algorithm.rounds.iter().enumerate() {
         parts.push((Part::Send(k), format!("{}.send", round.name)));
         parts.push((Part::Update(k), format!("{}.update", round.name)));

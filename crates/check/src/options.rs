@@ -8,7 +8,7 @@ use crate::inputs::Inputs;
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
 use std::ops::RangeInclusive;
@@ -151,9 +151,12 @@ impl Options {
 /// `Leader { first: p0 }` stands for every choice of `first`.
 pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: usize) -> Result<Vec<Datum>, CheckError> {
     let a = machine.algorithm();
-    let phases = options.phases(a, n);
+    if facts.lacks_schedule {
+        return Err(CheckError::Unsupported { what: "`any_process` here; pass the machine of `coordinators::scheduled`".into() });
+    }
+    let (phases, given) = (options.phases(a, n), schedule::given_sort(a));
     for (name, _) in &options.parameters {
-        let known: Vec<String> = match &a.parameters {
+        let known: Vec<String> = match given {
             Sort::Struct(_, fields) => fields.iter().map(|(f, _)| f.to_string()).collect(),
             _ => vec![],
         };
@@ -162,7 +165,8 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
         }
     }
     let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
-    let all = parameter_values(&a.parameters, &bounds, &options.parameters)?;
+    let mut all = parameter_values(given, &bounds, &options.parameters)?;
+    all.iter_mut().filter(|_| schedule::is_scheduled(a)).for_each(|d| *d = schedule::with_schedule(d, &[]));
     let mut kept = vec![];
     let mut classes: FastMap<(Vec<usize>, Datum), ()> = FastMap::default();
     for d in all {

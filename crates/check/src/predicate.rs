@@ -224,14 +224,7 @@ impl Part {
 
 /// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the `#[liveness]` ones that speak of it.
 pub fn of_round<'a>(specs: &'a [Spec], round: &'a str, good_for: Option<usize>) -> impl Iterator<Item = &'a Spec> {
-    specs.iter().filter(move |s| match &s.kind {
-        SpecKind::Safety => true,
-        SpecKind::Liveness { rounds, stage } => {
-            let here = rounds.is_empty() || rounds.iter().any(|r| r == round);
-            good_for.is_some_and(|good| here && stage.is_none_or(|s| s == good))
-        }
-        _ => false,
-    })
+    specs.iter().filter(move |s| s.kind == SpecKind::Safety || good_for.is_some_and(|stage| s.kind.constrains(stage, round)))
 }
 
 /// A set of process ids as a bit mask.

@@ -140,6 +140,8 @@ pub enum Reason {
     RunsEnd,
     /// `ready` blocks on every heard-of set in a reachable state, so no good phase can follow.
     Deadlock,
+    /// The `eventually_always` predicates admit a phase and then none, so they may exclude every infinite run.
+    GoodPhasesEnd,
 }
 
 impl Reason {
@@ -164,6 +166,7 @@ impl fmt::Display for Reason {
             Reason::Incomplete => "a limit ended the search",
             Reason::Blocked => "`ready` blocks a process in a good round",
             Reason::Deadlock => "in a reachable state `ready` blocks a process whatever it hears",
+            Reason::GoodPhasesEnd => "the `eventually_always` predicates cannot go on holding in some run; make them `#[liveness]` only",
             Reason::Stages => "a stage of progress is violated or unknown",
             Reason::NoGoodPhase => "no explored state admits the good phase of some stage; check the predicates, or raise --phases",
             Reason::Bounded => "the explored phases do not decide it; state `#[progress]` stages, or raise --phases",

@@ -25,7 +25,7 @@ use assemble::assemble;
 use batch::{Batch, Outcome};
 use cases::{admissible, cases};
 use glance::glance;
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid, Set};
 use std::sync::atomic::AtomicBool;
@@ -165,7 +165,7 @@ pub(crate) fn rules(text: &Interpreted, stage: Option<usize>, first_number: u32)
 pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
     let number = |kind: &SpecKind| match kind {
         SpecKind::Progress { stage, .. } => Some(*stage),
-        SpecKind::Liveness { stage, .. } => *stage,
+        SpecKind::Liveness { stage, .. } if !kind.is_eventually_always() => *stage,
         _ => None,
     };
     let numbers = crate::step::distinct(a.specs.iter().filter_map(|spec| number(&spec.kind)).collect());
@@ -178,7 +178,9 @@ pub(crate) fn phases(text: &Interpreted) -> Result<Phases, CheckError> {
     let a = text.algorithm();
     let stages = stages(a);
     let good = stages.iter().zip(1..).map(|(stage, k)| rules(text, Some(*stage), k * a.rounds.len() as u32)).collect::<Result<_, _>>()?;
-    Ok(Phases { stages, good, any: rules(text, None, 0)? })
+    let has_lasting = a.specs.iter().any(|spec| spec.kind.is_eventually_always());
+    let lasting = has_lasting.then(|| rules(text, Some(EVENTUALLY_ALWAYS), ((stages.len() + 1) * a.rounds.len()) as u32)).transpose()?;
+    Ok(Phases { stages, good, lasting, any: rules(text, None, 0)? })
 }
 
 /// Checks `machine`; `progress` is called after every first configuration.
@@ -219,6 +221,9 @@ pub fn check_reporting(
 /// # Errors
 /// If the options are invalid, the algorithm is outside what the checker covers, or a specification function has no result.
 pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Assessment<Report>, CheckError> {
+    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+        return assess(&scheduled, options, monitor);
+    }
     options.validate()?;
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
@@ -274,6 +279,9 @@ pub fn least_room(machine: &dyn Machine, looked_at: usize) -> Option<(usize, Vec
 
 /// As [`least_room`]. An interrupt of `monitor` ends the search without a result.
 pub fn least_room_monitored(machine: &dyn Machine, looked_at: usize, monitor: Monitor<'_>) -> Option<(usize, Vec<Violation>)> {
+    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).ok()? {
+        return least_room_monitored(&scheduled, looked_at, monitor);
+    }
     let (a, options) = (machine.algorithm(), &Options::default());
     let (facts, text) = (&facts(a, options), &Interpreted::new(a.clone()));
     glance(Batch { machine, text, facts, options, budget: None, signals: monitor.signals, depth: None, unfoldable: false }, looked_at)
@@ -307,6 +315,7 @@ impl LeftOut {
     /// The note for this row and `others` more with the same number of processes.
     pub(crate) fn note(&self, others: usize) -> String {
         let LeftOut { n, parameters, cause } = self;
+        let parameters = heardof_core::ir::schedule::given(parameters);
         let with = match (parameters, others) {
             (Datum::Unit, _) => String::new(),
             (_, 0) => format!(" and {parameters}"),

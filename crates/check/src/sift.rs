@@ -34,6 +34,9 @@ pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckErr
 /// # Errors
 /// Those of [`sift`]. An interrupt is reported as [`CheckError::TooLarge`].
 pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) -> Result<Sifted, CheckError> {
+    if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm())? {
+        return sift_monitored(&scheduled, options, monitor);
+    }
     options.validate()?;
     let a = machine.algorithm();
     let facts = facts(a, options);

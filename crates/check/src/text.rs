@@ -23,6 +23,8 @@ pub struct Facts {
     pub uses_round: bool,
     /// Some function reads the coordinator.
     pub uses_coordinator: bool,
+    /// The coordinator is arbitrary, and not yet a parameter: see [`crate::coordinators`].
+    pub(crate) lacks_schedule: bool,
     /// Some predicate or invariant reads the kernel of earlier rounds.
     pub uses_kernel: bool,
     /// Why processes may not be renamed at all, if so.
@@ -76,6 +78,7 @@ impl Facts {
         let specs: Option<Vec<Expr>> = looking_back.map(|f| Some(inlined(&typed, f.body.as_ref().ok()?))).collect();
         facts.split = specs.as_ref().is_some_and(|specs| specs.iter().all(first_apart) || injected(Bug::FirstApart));
         facts.first_as_set = facts.split && !specs.iter().flatten().any(counts_first_states);
+        facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
         for (k, round) in typed.rounds.iter().enumerate() {
@@ -92,6 +95,7 @@ impl Facts {
         Facts {
             uses_round: effects.intersects(Effects::ROUND | Effects::PHASE),
             uses_coordinator,
+            lacks_schedule: false,
             uses_kernel: effects.contains(Effects::PAST_KERNEL),
             asymmetric,
             split: false,
@@ -109,6 +113,12 @@ impl Facts {
         self.uses_id
     }
 
+    /// How many phases have a coordinator that matters if `phases` are explored. After the last round, the coordinator of the phase to
+    /// come matters only to what is looked at there.
+    pub(crate) fn coordinated_phases(&self, phases: usize) -> usize {
+        phases + usize::from(self.leader_at_boundary)
+    }
+
     /// The processes that the text can tell apart from `round` on, up to the last of `phases`, as a mask. All, if renaming is off.
     pub fn told_apart(&self, machine: &dyn Machine, n: usize, parameters: &Datum, round: usize, phases: usize) -> Result<u64, Stuck> {
         if self.asymmetric.is_some() {
@@ -117,8 +127,7 @@ impl Facts {
         let rounds = machine.algorithm().rounds.len();
         let mut mask = 0;
         if self.uses_coordinator {
-            // After the last round, the coordinator of the phase to come matters only to what is looked at there.
-            for phase in round / rounds..phases + usize::from(self.leader_at_boundary) {
+            for phase in round / rounds..self.coordinated_phases(phases) {
                 mask |= 1 << machine.coordinator(Phase::new(phase), n, parameters)?.index();
             }
         }

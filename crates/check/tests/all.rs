@@ -3,6 +3,7 @@
 mod brute_force;
 mod corrupted;
 mod limits;
+mod modelling;
 mod mutants;
 mod native;
 mod refused;

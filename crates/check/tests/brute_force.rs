@@ -444,6 +444,25 @@ fn good_phases_with_bad_ones_between_them_are_looked_at() {
     }
 }
 
+#[test]
+fn eventually_always_predicates_hold_between_good_phases() {
+    let everybody = "(fn lasting (ho) (op == (method min_len ho) (method n ho)))";
+    let somebody = "(fn lasting (ho) (op > (method min_len ho) 0))";
+    // With one process the two predicates are the same.
+    for (lasting, n, terminates) in [(everybody, 2, true), (somebody, 1, true), (somebody, 2, false)] {
+        let mut a = with(forgetful(), SpecKind::Liveness { rounds: vec![], stage: Some(heardof_core::ir::EVENTUALLY_ALWAYS) }, lasting);
+        a = with(a, SpecKind::Progress { stage: 1, before: vec![] }, "(fn voted (s) (method forall s (lam (i) (field (index s i) vote))))");
+        let decided = "(fn decided (s) (method forall s (lam (i) (method is_some (field (index s i) decision)))))";
+        a = with(a, SpecKind::Progress { stage: 2, before: vec![] }, decided);
+        infer(&mut a).expect("the text has sorts");
+        let case =
+            Case { machine: Box::new(Interpreted::new(a)), counts_rounds: false, keeps_kernel: false, first_belongs: false, phases: 1 };
+        assert_eq!(compare(&case, &*case.machine, n, true), Vec::<String>::new(), "{lasting} n={n}");
+        let report = run(&*case.machine, &options(n, 1, true, true)).expect("it can be checked");
+        assert_eq!(names(&report, &["liveness"]).is_empty(), terminates, "{lasting} n={n}");
+    }
+}
+
 /// A false lemma is found in runs and by induction; of what is demanded it is no part.
 #[test]
 fn a_lemma_is_looked_at_in_every_step() {

@@ -171,7 +171,7 @@ pub struct Check {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  heardof prove last_voting --only anchored --certificates proofs\n  \
-    heardof prove one_third_rule --infer\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
+    heardof prove one_third_rule --infer\n  heardof prove last_voting --param shortcut=false\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
     A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. \
     The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
     Exit codes: 0 every requirement is proved; 1 a condition is refuted (the counterexample is explained) or vacuous; \
@@ -184,6 +184,9 @@ pub struct Prove {
     /// Every algorithm except the wrong variants
     #[arg(long)]
     pub all: bool,
+    /// Fixes a parameter, such as `--param f=1`; the proof then covers only this value
+    #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
+    pub parameters: Vec<String>,
     /// Only conditions whose name contains this
     #[arg(long, value_name = "TEXT")]
     pub only: Option<String>,
@@ -268,6 +271,9 @@ pub struct Certify {
     /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is vacuous
     #[arg(long)]
     pub complete: bool,
+    /// Fixes a parameter as `prove --param` did; the certificates then cover only this value
+    #[arg(long = "param", value_name = "NAME=VALUE")]
+    pub parameters: Vec<String>,
     /// The folder with the certificates that `prove --certificates` wrote
     #[arg(value_name = "FOLDER")]
     pub folder: PathBuf,
@@ -283,7 +289,7 @@ pub struct Certify {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  heardof simulate last_voting --seed 18\n  \
-    heardof simulate --all --seeds 2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults loss,crash,split\n  \
+    heardof simulate --all --seeds 2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
     heardof simulate otr_half --seeds 50 --html run.html\n\n\
     Every run is replayed in the lock-step model on the heard-of sets that the processes recorded: each state has to match the model,\n\
     and the properties have to hold. At the end the faults stop, and every process that can decide has to decide.\n\n\
@@ -310,6 +316,9 @@ pub struct Simulate {
     /// `3,30,300` simulates each size separately and reports its cost per round
     #[arg(short, value_parser = parse::sizes, value_name = "SIZES")]
     pub n: Option<Sizes>,
+    /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value
+    #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
+    pub parameters: Vec<String>,
     /// How many instances run at once [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub instances: Option<u64>,

@@ -8,7 +8,7 @@ use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
-use crate::{Failure, Verdict};
+use crate::{Failure, Verdict, derived};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::Condition;
@@ -43,7 +43,10 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     if texts.is_empty() {
         return Err(Failure::usage(format!("{}: no certificate (*.cert); `prove --certificates` writes them", args.folder.display())));
     }
-    let algorithms = algorithms(registry, args, &texts)?;
+    let named = algorithms(registry, args, &texts)?;
+    let fixed = derived::for_proof(&named, &args.parameters)?;
+    let algorithms: Vec<Demanded<'_>> = derived::or_original(&fixed, named).into_iter().map(Demanded::of).collect();
+    let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
     let rejected = rejected(&texts, &algorithms, &program);
     let mut coverage = vec![];
     for algorithm in &algorithms {
@@ -64,7 +67,8 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     let seconds = start.elapsed().as_secs_f64();
     if args.json {
         let algorithms: Vec<Value> = coverage.iter().map(Coverage::json).collect();
-        let fields = json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing, "algorithms": algorithms });
+        let mut fields = json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing, "algorithms": algorithms });
+        fields["fixed_parameters"] = fixed.first().map_or(json!({}), derived::fixed_json);
         println!("{}", json(verdict, seconds, fields));
         return Ok(verdict);
     }
@@ -78,11 +82,12 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     }
     if !rejected.is_empty() {
         println!("help: if the algorithm has changed, write the certificates again with `prove --certificates`");
+        println!("help: certificates of `prove --param` need the same --param here");
     }
     let lacking = if missing.is_empty() { String::new() } else { format!("; conditions WITHOUT a certificate: {}", missing.len()) };
     let refused = if args.complete && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
     let (total, accepted) = (texts.len(), texts.len() - rejected.len());
-    println!("{total} certificates: {accepted} accepted, {} rejected{lacking}{refused} ({seconds:.2} s)", rejected.len());
+    println!("{total} certificates: {accepted} accepted{restriction}, {} rejected{lacking}{refused} ({seconds:.2} s)", rejected.len());
     Ok(verdict)
 }
 
@@ -96,7 +101,7 @@ struct Demanded<'a> {
 
 /// The algorithms that some file belongs to, from those that the arguments name or else from the program. `--complete` also demands
 /// the named algorithms that have no file.
-fn algorithms<'a>(registry: &'a Registry, args: &args::Certify, files: &BTreeMap<String, String>) -> Result<Vec<Demanded<'a>>, Failure> {
+fn algorithms<'a>(registry: &'a Registry, args: &args::Certify, files: &BTreeMap<String, String>) -> Result<Vec<&'a Entry>, Failure> {
     let mut names: BTreeSet<&str> = files.keys().filter_map(|name| name.split('.').next()).collect();
     let given = registry.named(&args.algorithms)?;
     for word in &args.algorithms {
@@ -109,14 +114,15 @@ fn algorithms<'a>(registry: &'a Registry, args: &args::Certify, files: &BTreeMap
         names.extend(given.iter().map(|entry| entry.name.as_str()));
     }
     let find = |name: &str| given.iter().find(|entry| entry.name == name).copied().or_else(|| registry.find(name).ok());
-    let demanded = |entry: &'a Entry| {
-        let lowering = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT));
-        Demanded { entry, files: file_names(&entry.name, &lowering.problem), lowering }
-    };
-    Ok(names.into_iter().filter_map(find).map(demanded).collect())
+    Ok(names.into_iter().filter_map(find).collect())
 }
 
 impl Demanded<'_> {
+    fn of(entry: &Entry) -> Demanded<'_> {
+        let lowering = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT));
+        Demanded { entry, files: file_names(&entry.name, &lowering.problem), lowering }
+    }
+
     /// The condition or step whose certificate belongs in this file.
     fn condition(&self, file: &str) -> Option<&Condition> {
         with_steps(&self.lowering.problem).find(|condition| self.files[&condition.name] == file)

@@ -41,7 +41,7 @@ pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
     let fixed = parameters(&*entry.machine, given).unwrap_or_default();
     let given: Vec<String> = given.iter().map(|p| format!(" --param {p}")).collect();
     let a = entry.machine.algorithm();
-    if let Err(error) = parameter_values(&a.parameters, &Bounds { n, values: n, phases: 1, nat: n }, &fixed) {
+    if let Err(error) = parameter_values(heardof_core::ir::schedule::given_sort(a), &Bounds { n, values: n, phases: 1, nat: n }, &fixed) {
         return Failure::usage(format!("{} -n {n}{}: {error}; fix some with --param", entry.name, given.concat()));
     }
     Failure::usage(format!("{} -n {n}{}: expected parameters with {}", entry.name, given.concat(), constraint(a)))
@@ -60,7 +60,7 @@ pub fn admissible<'a>(machine: &'a dyn Machine, n: usize, given: &'a [(String, D
 /// `k=v` read as a value of the parameter's sort.
 pub fn parameters(machine: &dyn Machine, given: &[String]) -> Result<Vec<(String, Datum)>, Failure> {
     let a = machine.algorithm();
-    let fields = match &a.parameters {
+    let fields = match heardof_core::ir::schedule::given_sort(a) {
         Sort::Struct(_, fields) => fields.as_slice(),
         _ => &[],
     };
@@ -172,6 +172,8 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
         if let Some(why) = entry.missing_text() {
             return Err(Failure::usage(why));
         }
+        let scheduled = crate::derived::scheduled(entry)?;
+        let entry = scheduled.as_ref().unwrap_or(entry);
         let (one, figures) = if args.induction { check_induction(entry, args, &mut page)? } else { check_one(entry, args, &mut page)? };
         verdict = verdict.and(one);
         results.push(figures);

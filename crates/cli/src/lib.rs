@@ -15,6 +15,7 @@ mod check;
 mod cluster;
 mod counterexample;
 mod demo;
+mod derived;
 mod gallery;
 mod list;
 mod mutants;

@@ -15,7 +15,7 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner};
 use crate::ways::Known;
-use crate::{Failure, Verdict};
+use crate::{Failure, Verdict, derived};
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::explain;
@@ -33,14 +33,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
+    let named = entries(registry, args)?;
+    let fixed = derived::for_proof(&named, &args.parameters)?;
+    let entries = derived::or_original(&fixed, named);
     if args.infer {
-        return infer::infer(registry, args);
+        return infer::infer(entries, args);
     }
     if args.list || args.show {
-        return list(registry, args);
+        return list(entries, args);
     }
-    let start = now();
-    let (entries, known) = (entries(registry, args)?, Known::read(registry, args.ways.as_deref())?);
+    let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
     let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
     let settings = settings(args)?;
     let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
@@ -87,8 +89,8 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
 }
 
 /// Shows the conditions, which takes no solver.
-fn list(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
-    for entry in entries(registry, args)? {
+fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
+    for entry in entries {
         let problem = lowering(entry, args)?.problem;
         for condition in &problem.conditions {
             println!("{}", condition.name);
@@ -103,7 +105,7 @@ fn list(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
 }
 
 /// The algorithms asked for.
-pub fn entries<'a>(registry: &'a Registry, args: &args::Prove) -> Result<Vec<&'a Entry>, Failure> {
+fn entries<'a>(registry: &'a Registry, args: &args::Prove) -> Result<Vec<&'a Entry>, Failure> {
     if args.all {
         return Ok(registry.right().filter(|entry| registry.gap(&entry.name).is_none()).collect());
     }
@@ -215,17 +217,17 @@ fn report(
         if judgement.conditions.iter().any(|judged| judged.refuted.is_some()) {
             println!();
         }
-        println!("{} ({seconds:.2} s)\n", output::summary(problem, &judgement));
+        println!("{} ({seconds:.2} s)\n", output::summary(entry, problem, &judgement));
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;
-        found.page.algorithm(&entry.name, problem, &judgement.conditions, &explanations, seconds);
+        found.page.algorithm(&format!("{}{}", entry.name, entry.restriction()), problem, &judgement.conditions, &explanations, seconds);
         found.page.requirements(&judgement);
         if args.explain {
             explain_proof::print(&judgement.conditions, &explanations);
         }
     }
     found.verdict = found.verdict.and(judgement.verdict);
-    found.results.push(output::result(&entry.name, problem, &judgement, seconds));
+    found.results.push(output::result(entry, problem, &judgement, seconds));
     Ok(())
 }

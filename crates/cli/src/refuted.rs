@@ -194,6 +194,12 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
             .into();
     }
     let stronger = stronger(explanation);
+    if condition.kind == ConditionKind::Liveness && condition.name.starts_with("liveness/consecutive/") {
+        return format!(
+            "two good phases in a row do not reach `{about}` from this state: if it takes more, state one `#[progress]` stage for each; \
+             if no run reaches the state, strengthen the invariants. {stronger}"
+        );
+    }
     match condition.kind {
         ConditionKind::Property => {
             format!("the invariants do not imply `{about}`: strengthen them so that they exclude the state above. {stronger}")

@@ -2,11 +2,11 @@
 
 use crate::Failure;
 use crate::text::{Lazy, Text};
-use crate::typed::Benched;
+use crate::typed::{Benched, Unsimulated};
 use heardof_core::describe::DescribeError;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
-use heardof_core::{Described, Machine, Native};
+use heardof_core::{Datum, Described, Interpreted, Machine, Native};
 use std::fmt;
 use std::ops::Deref;
 use std::sync::OnceLock;
@@ -28,6 +28,15 @@ pub struct Entry {
     /// Whether its machine runs compiled functions.
     pub(crate) is_compiled: bool,
     known: OnceLock<Known>,
+    /// If a command has derived it from an entry of the registry.
+    derived: Option<Derived>,
+}
+
+/// What a derived entry keeps of its origin, and how it differs.
+struct Derived {
+    digest: String,
+    argument: String,
+    fixed: Vec<(String, Datum)>,
 }
 
 /// What is known of an algorithm once its text is read. It reads as fields of [`Entry`].
@@ -47,15 +56,41 @@ impl Deref for Entry {
 impl Entry {
     /// Identifies the text with everything that is claimed of it, as JSON has it.
     pub fn digest(&self) -> String {
-        format!("{:016x}", self.machine.algorithm().digest())
+        self.derived.as_ref().map_or_else(|| format!("{:016x}", self.machine.algorithm().digest()), |derived| derived.digest.clone())
+    }
+
+    /// The entry with another text, for one command. `fixed` are the parameters that `--param` has fixed in it.
+    pub(crate) fn derive(&self, machine: Interpreted, fixed: Vec<(String, Datum)>) -> Entry {
+        let options: String = fixed.iter().map(|(name, value)| format!(" --param {}", quoted(&format!("{name}={value}")))).collect();
+        let unsimulated = || Box::new(Unsimulated("this algorithm cannot be simulated with --param")) as Box<dyn crate::typed::Typed>;
+        Entry {
+            name: self.name.clone(),
+            wrong: self.wrong,
+            machine: Box::new(machine),
+            typed: self.typed.with_parameters(&fixed).unwrap_or_else(unsimulated),
+            file: self.file.clone(),
+            sources: self.sources.clone(),
+            is_compiled: false,
+            known: OnceLock::new(),
+            derived: Some(Derived { digest: self.digest(), argument: format!("{}{options}", self.argument()), fixed }),
+        }
+    }
+
+    /// The parameters that `--param` has fixed for `prove`, `certify` or `simulate`.
+    pub(crate) fn fixed(&self) -> &[(String, Datum)] {
+        self.derived.as_ref().map_or(&[], |derived| &derived.fixed)
+    }
+
+    /// What limits a result to these parameters: ` with f = 1 only`, or nothing.
+    pub(crate) fn restriction(&self) -> String {
+        let each: Vec<String> = self.fixed().iter().map(|(name, value)| format!("{name} = {value}")).collect();
+        if each.is_empty() { String::new() } else { format!(" with {} only", each.join(", ")) }
     }
 
     /// Its name above what is found out about it.
     pub fn heading(&self) -> String {
-        match &self.file {
-            Some(file) => format!("{} ({}: read, not compiled)", self.name, file.file),
-            None => self.name.clone(),
-        }
+        let file = self.file.as_ref().map_or(String::new(), |file| format!(" ({}: read, not compiled)", file.file));
+        format!("{}{file}{}", self.name, self.restriction())
     }
 
     /// Where a function of its specification stands, if it was read from a file. Those that a problem brings are not in the file: then where the
@@ -100,8 +135,14 @@ impl Entry {
 
     /// What names it on the command line: its name, or its file.
     pub fn argument(&self) -> &str {
-        self.file.as_ref().map_or(&self.name, |file| &file.argument)
+        let own = self.file.as_ref().map_or(&self.name, |file| &file.argument);
+        self.derived.as_ref().map_or(own, |derived| &derived.argument)
     }
+}
+
+/// A word as a shell takes it.
+fn quoted(word: &str) -> String {
+    if word.chars().all(|c| c.is_alphanumeric() || "=_-".contains(c)) { word.into() } else { format!("'{}'", word.replace('\'', "'\\''")) }
 }
 
 impl fmt::Debug for Entry {
@@ -177,6 +218,7 @@ impl Registry {
                 sources: vec![],
                 is_compiled: false,
                 known: OnceLock::new(),
+                derived: None,
             });
             self.reasons.extend((!text.reasons.is_empty()).then_some((text.name, text.reasons)));
             self.gaps.extend(text.gap.map(|why| (text.name, why)));
@@ -293,6 +335,7 @@ impl Registry {
             sources,
             is_compiled: false,
             known: OnceLock::new(),
+            derived: None,
         });
     }
 
@@ -332,6 +375,7 @@ impl Registry {
                     sources: vec![],
                     is_compiled: true,
                     known: OnceLock::new(),
+                    derived: None,
                 });
             }
             Err(error) => self.errors.push(error),

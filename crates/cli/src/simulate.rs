@@ -9,10 +9,10 @@ use crate::registry::{Entry, Registry};
 use crate::run::assumed;
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::typed::{Campaign, VALUES};
-use crate::{Failure, Verdict};
+use crate::{Failure, Verdict, derived};
 use drawn::Album;
 use heardof_core::{Bounds, MAX_PROCESSES};
-use heardof_sim::campaign::MAX_CHOICES;
+use heardof_sim::campaign::{MAX_CHOICES, open_parameters};
 use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
 use sizes::OfSize;
@@ -26,7 +26,8 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     if let Some(why) = entries.iter().find_map(|entry| entry.cannot_run()) {
         return Err(Failure::usage(why));
     }
-    let swarm = swarm(args)?;
+    let fixed = derived::for_simulation(&entries, &args.parameters)?;
+    let (entries, swarm) = (derived::or_original(&fixed, entries), swarm(args)?);
     entries.iter().try_for_each(|entry| enumerable(entry, &swarm))?;
     if let Some(seed) = args.seed {
         return one(&entries, args, &swarm, seed);
@@ -100,7 +101,8 @@ fn verdict_of(failed: bool, process_rounds: u64) -> Verdict {
 /// Refuses an algorithm whose inputs or parameters are too many to draw from.
 fn enumerable(entry: &Entry, swarm: &Swarm) -> Result<(), Failure> {
     let a = entry.machine.algorithm();
-    for (n, (role, sort)) in swarm.sizes.iter().flat_map(|n| [(*n, ("inputs", &a.input)), (*n, ("parameters", &a.parameters))]) {
+    let open = open_parameters(&a.parameters, entry.fixed());
+    for (n, (role, sort)) in swarm.sizes.iter().flat_map(|n| [(*n, ("inputs", &a.input)), (*n, ("parameters", &open))]) {
         if sort.count(&Bounds { n, values: VALUES, phases: 1, nat: n }) > MAX_CHOICES {
             let advice = "lower -n, or use a smaller type";
             return Err(Failure::usage(format!("{}: {role} with n = {n}: more than {MAX_CHOICES} values of {sort}; {advice}", entry.name)));
@@ -183,7 +185,7 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             results.push(
                 json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
                 "failures": said(&judged.failures), "excused": judged.excused, "outside": judged.outside,
-                "left_to_check": left_to_check(entry) }),
+                "fixed_parameters": derived::fixed_json(entry), "left_to_check": left_to_check(entry) }),
             );
             continue;
         }
@@ -295,7 +297,8 @@ fn result(entry: &Entry, tally: &Tally, sizes: &[OfSize], swarm: &Swarm, seconds
         .collect();
     let (together, pairs) = tally.pairs_of_kinds(&swarm.allowed);
     json!({
-        "algorithm": entry.name, "digest": entry.digest(), "seconds": seconds, "runs": tally.runs, "process_rounds": tally.process_rounds, "hostile": tally.hostile,
+        "algorithm": entry.name, "digest": entry.digest(), "fixed_parameters": derived::fixed_json(entry),
+        "seconds": seconds, "runs": tally.runs, "process_rounds": tally.process_rounds, "hostile": tally.hostile,
         "faults": kinds, "pairs_together": together, "pairs_of_faults": pairs, "decisions": tally.pairs, "excused": tally.excused,
         "outside": tally.outside, "bounded": tally.bounded, "failed_runs": tally.failed_runs, "failed": failed, "first": first,
         "sizes": sizes.iter().map(OfSize::json).collect::<Vec<_>>(), "log": format!("{:016x}", tally.log),

@@ -63,25 +63,25 @@ fn program(algorithm: &Algorithm) -> &'static Program {
 
 type Make = Box<dyn FnOnce() -> &'static Program + Send + Sync>;
 
-/// The program of a text. It is made when it is first needed.
+/// The program of a text, which is made when it is first needed; and the parameters that are fixed in its simulations.
 #[derive(Clone)]
-pub(crate) struct Lazy(Arc<LazyLock<&'static Program, Make>>);
+pub(crate) struct Lazy(Arc<LazyLock<&'static Program, Make>>, Vec<(String, Datum)>);
 
 impl Lazy {
     /// That of a text of the program, which has the others `beside` it.
     pub fn of(text: Text, beside: &'static [Text], problems: &'static str) -> Lazy {
-        Lazy(Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))))
+        Lazy(Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))), vec![])
     }
     /// That of an algorithm which was read.
     pub fn read(algorithm: &Algorithm) -> Lazy {
         let program = program(algorithm);
-        Lazy(Arc::new(LazyLock::new(Box::new(move || program))))
+        Lazy(Arc::new(LazyLock::new(Box::new(move || program))), vec![])
     }
     fn program(&self) -> &'static Program {
         **self.0
     }
     fn run<T>(&self, work: impl FnOnce(&Of<TextProcess>) -> T) -> T {
-        self.program().in_force(|| work(&Of::default()))
+        self.program().in_force(|| work(&Of::fixing(&self.1)))
     }
 }
 
@@ -146,6 +146,9 @@ impl Typed for Lazy {
     }
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Lazy::run(self, |of| of.traces(plan, instance, campaign))
+    }
+    fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Lazy(self.0.clone(), fixed.to_vec())))
     }
     fn takes_load(&self) -> bool {
         true

@@ -34,6 +34,10 @@ pub trait Typed: Send + Sync {
     fn load(&self, _: &Cluster, _: Pid, _: &ServeOptions, _: Load) -> Result<Measured, Failure> {
         Err(Failure::usage("this algorithm cannot be put under load"))
     }
+    /// The same algorithm, simulated only with these values of its parameters; `None` if it cannot be.
+    fn with_parameters(&self, _: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
+        None
+    }
     /// Whether it has [`Typed::load`].
     fn takes_load(&self) -> bool {
         false
@@ -61,8 +65,8 @@ pub(crate) const VALUES: usize = 3;
 
 impl<P: Described> Of<P> {
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
-    fn choices(campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
-        let choices = Choices::all(&campaign.swarm.sizes, VALUES).heeding_text();
+    fn choices(&self, campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
+        let choices = Choices::with_parameters(&campaign.swarm.sizes, VALUES, &self.1).heeding_text();
         let mut swarm = campaign.swarm.clone();
         swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
         if swarm.sizes.is_empty() {
@@ -74,8 +78,14 @@ impl<P: Described> Of<P> {
     }
 }
 
-/// The algorithm `P`.
-pub struct Of<P>(PhantomData<fn() -> P>);
+/// The algorithm `P`, and the parameters that are fixed in its simulations.
+pub struct Of<P>(PhantomData<fn() -> P>, Vec<(String, Datum)>);
+
+impl<P> Of<P> {
+    pub(crate) fn fixing(fixed: &[(String, Datum)]) -> Self {
+        Of(PhantomData, fixed.to_vec())
+    }
+}
 
 /// A wrong variant.
 #[deprecated = "wrong variants run like any other algorithm: use `Of`"]
@@ -83,7 +93,7 @@ pub type Wrong<P> = Of<P>;
 
 impl<P> Default for Of<P> {
     fn default() -> Self {
-        Of(PhantomData)
+        Of::fixing(&[])
     }
 }
 
@@ -110,18 +120,21 @@ impl<P: Described> Typed for Of<P> {
         Ok(heardof_net::run::<P>(cluster, me, input, options, on_news)?)
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
-        let (swarm, choices) = Self::choices(campaign)?;
+        let (swarm, choices) = self.choices(campaign)?;
         Ok(heardof_sim::campaign(&swarm, &choices, campaign.seeds.clone(), campaign.threads, campaign.going))
     }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
-        Ok(heardof_sim::shrink(plan, what, &Self::choices(campaign)?.1))
+        Ok(heardof_sim::shrink(plan, what, &self.choices(campaign)?.1))
     }
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
-        let (swarm, choices) = Self::choices(campaign)?;
+        let (swarm, choices) = self.choices(campaign)?;
         Ok(heardof_sim::judged(swarm.plan(seed), &choices, &Oracle::default()))
     }
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
-        Ok(heardof_sim::traces(plan, &Self::choices(campaign)?.1, instance))
+        Ok(heardof_sim::traces(plan, &self.choices(campaign)?.1, instance))
+    }
+    fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Of::<P>::fixing(fixed)))
     }
 }
 
@@ -144,6 +157,9 @@ impl Typed for Unsimulated {
     }
     fn traces(&self, _: &Plan, _: usize, _: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Err(Failure::usage(self.0))
+    }
+    fn with_parameters(&self, _: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
+        Some(Box::new(*self))
     }
     fn has_node(&self) -> bool {
         false

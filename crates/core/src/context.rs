@@ -1,7 +1,9 @@
-//! The context of a process in a round: its id, the round and phase, parameters, coin and request.
+//! The context of a process in a round: its id, the round and phase, parameters, coin, choices and request.
 
+use crate::mailbox::Tape;
 use crate::{Phase, Pid, Set};
 use std::cell::Cell;
+use std::sync::Arc;
 
 /// The context of a process in one round: `Context`, `Context<Q>` with parameters, `Context<Q, C>` with requests.
 #[derive(Clone, Debug)]
@@ -15,6 +17,10 @@ pub struct Context<Q = (), C = ()> {
     request: Option<C>,
     coin: Coin,
     drawn: Cell<bool>,
+    /// How many choices were made in this round, up to `u8::MAX`.
+    choices: Cell<u8>,
+    /// What decides the choices instead of the coin's seed.
+    tape: Option<Arc<Tape>>,
 }
 
 /// For tools: a coin, computed only when it is read.
@@ -37,15 +43,26 @@ impl Coin {
     fn toss(self) -> bool {
         match self {
             Coin::Fixed(side) => side,
-            Coin::Of(who, round) => Coin::scramble(Coin::scramble(who) ^ Coin::scramble(round)) >> 63 == 1,
+            Coin::Of(who, round) => Coin::bits(who, round) >> 63 == 1,
         }
+    }
+    /// The seed of the choices of a round. It has few values, so that a replay can find it again: see [`Tape::seeded`].
+    fn choice_seed(self) -> u8 {
+        match self {
+            Coin::Fixed(_) => 0,
+            Coin::Of(who, round) => Coin::bits(who, round) as u8,
+        }
+    }
+    fn bits(who: u64, round: u64) -> u64 {
+        Coin::scramble(Coin::scramble(who) ^ Coin::scramble(round))
     }
 }
 
 impl<Q, C> Context<Q, C> {
     /// For tools: the context of `id` in `round`, which belongs to `phase`. Coin false, no request.
     pub fn new(id: Pid, n: usize, round: usize, phase: Phase, coordinator: Pid, parameters: Q) -> Self {
-        Context { id, n, round, phase, coordinator, parameters, request: None, coin: Coin::Fixed(false), drawn: Cell::new(false) }
+        let (coin, drawn, choices) = (Coin::Fixed(false), Cell::new(false), Cell::new(0));
+        Context { id, n, round, phase, coordinator, parameters, request: None, coin, drawn, choices, tape: None }
     }
     /// For tools: with this coin.
     pub fn with_coin(mut self, coin: bool) -> Self {
@@ -57,12 +74,18 @@ impl<Q, C> Context<Q, C> {
         self.request = request;
         self
     }
+    /// For tools: with the choices that `tape` prescribes.
+    pub fn with_choices(mut self, tape: Option<Arc<Tape>>) -> Self {
+        self.tape = tape;
+        self
+    }
     /// For tools: the same process in another round, with this coin and without a request.
     #[inline]
     pub fn enter(&mut self, round: usize, phase: Phase, coordinator: Pid, coin: Coin) {
         (self.round, self.phase, self.coordinator) = (round, phase, coordinator);
         (self.request, self.coin) = (None, coin);
         self.drawn.set(false);
+        self.choices.set(0);
     }
     /// For tools: sets the application's request.
     pub fn ask(&mut self, request: Option<C>) {
@@ -71,6 +94,10 @@ impl<Q, C> Context<Q, C> {
     /// For tools: whether `coin` was called.
     pub fn drew_coin(&self) -> bool {
         self.drawn.get()
+    }
+    /// For tools: whether `choose_from` had several elements to choose from.
+    pub fn has_chosen(&self) -> bool {
+        self.choices.get() > 0
     }
     /// For tools: the value of the coin, without marking it as drawn.
     pub fn peek(&self) -> bool {
@@ -109,6 +136,25 @@ impl<Q, C> Context<Q, C> {
         self.drawn.set(true);
         self.coin.toss()
     }
+    /// An arbitrary element of `set`; `None` if it is empty. Every call chooses anew. Only `update` may call it.
+    ///
+    /// The checker tries every element, and the prover assumes only that the result is in the set. A node chooses pseudo-randomly.
+    pub fn choose_from<T: Ord + Clone>(&self, set: &Set<T>) -> Option<T> {
+        set.iter().nth(self.choose_index(set.len())).cloned()
+    }
+    /// The position of the chosen one among `len` elements in their order.
+    pub(crate) fn choose_index(&self, len: usize) -> usize {
+        if len < 2 {
+            return 0;
+        }
+        let earlier = self.choices.replace(self.choices.get().saturating_add(1));
+        let drawn = |seed: u8| {
+            let words = [self.id.index() as u64, self.round as u64, earlier.into()];
+            let bits = words.into_iter().fold(Coin::scramble(seed.into()), |bits, word| Coin::scramble(bits ^ word));
+            (bits % len as u64) as usize
+        };
+        self.tape.as_ref().map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
+    }
     /// The application's request to this process in this round, if any.
     pub fn request(&self) -> Option<&C> {
         self.request.as_ref()
@@ -132,6 +178,8 @@ impl<Q, C> Context<Q, C> {
             request: self.request.clone(),
             coin: self.coin,
             drawn: self.drawn.clone(),
+            choices: self.choices.clone(),
+            tape: self.tape.clone(),
         }
     }
 }

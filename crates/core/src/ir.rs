@@ -25,6 +25,8 @@ pub mod explain;
 #[cfg(test)]
 pub(crate) mod sample;
 #[doc(hidden)]
+pub mod schedule;
+#[doc(hidden)]
 pub mod sometimes;
 pub mod sorts;
 pub mod text;
@@ -282,7 +284,7 @@ pub enum SpecKind {
     Liveness {
         /// The rounds it speaks of.
         rounds: Vec<String>,
-        /// The stage of the ladder whose good phase it belongs to.
+        /// The stage of the ladder whose good phase it belongs to, or [`EVENTUALLY_ALWAYS`].
         stage: Option<usize>,
     },
     /// `#[progress(stage = k)]`, or a waypoint inside the good phase with `before(..)`.
@@ -296,6 +298,24 @@ pub enum SpecKind {
     Termination,
     /// No mark: a helper of the specification. Also `#[sometimes]`: see [`SpecText::is_sometimes`].
     Helper,
+}
+
+/// The stage of `#[liveness(eventually_always)]`. Stages count from 1, so this one stands for the phases between good ones: from some phase
+/// on, the predicate holds in these, too.
+pub const EVENTUALLY_ALWAYS: usize = 0;
+
+impl SpecKind {
+    /// Whether it is a `#[liveness]` predicate that holds in every phase from some phase on.
+    pub fn is_eventually_always(&self) -> bool {
+        matches!(self, SpecKind::Liveness { stage: Some(EVENTUALLY_ALWAYS), .. })
+    }
+
+    /// Whether it is a `#[liveness]` predicate of `round` in a good phase of `stage`; with [`EVENTUALLY_ALWAYS`], in a phase between them.
+    pub fn constrains(&self, stage: usize, round: &str) -> bool {
+        let SpecKind::Liveness { rounds, stage: own } = self else { return false };
+        let in_stage = own.map_or(stage != EVENTUALLY_ALWAYS, |own| own == stage || own == EVENTUALLY_ALWAYS);
+        in_stage && (rounds.is_empty() || rounds.iter().any(|name| name == round))
+    }
 }
 
 /// What a specification function speaks of: its signature, which the text does not show.
@@ -392,6 +412,11 @@ impl Algorithm {
     /// The specification function called `name`.
     pub fn spec(&self, name: &str) -> Option<&SpecText> {
         self.specs.iter().find(|s| s.name == name)
+    }
+    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, and all are `eventually_always`.
+    pub fn has_consecutive_good_phases(&self) -> bool {
+        let mut predicates = self.specs.iter().filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. })).peekable();
+        predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
     }
     /// Every function of the text: process, rounds, helpers, specification.
     pub fn all_functions(&self) -> impl Iterator<Item = &Function> {

@@ -13,6 +13,7 @@
 //! let next = lockstep::step(&start, &choice);        // next[p0].x == 1, the others keep what they had
 //! ```
 
+use crate::mailbox::Tape;
 use crate::process::{Process, Round, RoundVisitor, Rounds};
 use crate::value::digest;
 use crate::{Context, Mailbox, Outbox, Pid, Set, System};
@@ -68,7 +69,15 @@ pub struct Observed {
 /// # Panics
 /// If `choice` is not for n processes; and where the algorithm panics.
 pub fn step<P: Process>(system: &System<P>, choice: &Choice<P>) -> System<P> {
-    run(system, choice, None)
+    run(system, choice, &[], None)
+}
+
+/// As [`step`], with a seed for the choices of each process: see [`Tape::seeded`].
+///
+/// # Panics
+/// As [`step`].
+pub fn step_seeded<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[u8]) -> System<P> {
+    run(system, choice, seeds, None)
 }
 
 /// The system one round later, and what every process heard. A process that does not act, or has halted, observes nothing.
@@ -77,7 +86,7 @@ pub fn step<P: Process>(system: &System<P>, choice: &Choice<P>) -> System<P> {
 /// As [`step`].
 pub fn observe<P: Process>(system: &System<P>, choice: &Choice<P>) -> (System<P>, Vec<Observed>) {
     let mut observed = vec![Observed::default(); system.n()];
-    let next = run(system, choice, Some(&mut observed));
+    let next = run(system, choice, &[], Some(&mut observed));
     (next, observed)
 }
 
@@ -89,17 +98,18 @@ pub fn context<P: Process>(system: &System<P>, choice: &Choice<P>, p: Pid) -> Co
         .with_request(choice.requests[k].clone())
 }
 
-fn run<P: Process>(system: &System<P>, choice: &Choice<P>, observed: Option<&mut [Observed]>) -> System<P> {
+fn run<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[u8], observed: Option<&mut [Observed]>) -> System<P> {
     let n = system.n();
     assert_eq!(choice.heard.len(), n, "expected a heard-of set for each process");
     assert_eq!(choice.coins.len(), n, "expected a coin for each process");
     assert_eq!(choice.requests.len(), n, "expected a request or `None` for each process");
-    P::Rounds::visit(system.round() % P::Rounds::len(), &mut Default::default(), Step { system, choice, observed })
+    P::Rounds::visit(system.round() % P::Rounds::len(), &mut Default::default(), Step { system, choice, seeds, observed })
 }
 
 struct Step<'a, P: Process> {
     system: &'a System<P>,
     choice: &'a Choice<P>,
+    seeds: &'a [u8],
     observed: Option<&'a mut [Observed]>,
 }
 
@@ -109,7 +119,8 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
     fn visit<R: Round<P>>(mut self, _: &mut Mailbox<R::Message>) -> System<P> {
         let (system, choice) = (self.system, self.choice);
         let active: Set<Pid> = system.set(|p| !system[p].halted());
-        let contexts: Vec<_> = Pid::all(system.n()).map(|p| context(system, choice, p)).collect();
+        let tape = |p: Pid| self.seeds.get(p.index()).copied().map(Tape::seeded);
+        let contexts: Vec<_> = Pid::all(system.n()).map(|p| context(system, choice, p).with_choices(tape(p))).collect();
         // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
         let speaks = |q: Pid| active.contains(&q) && choice.acting.any(|p| choice.heard[p.index()].contains(&q));
         let send = |q: Pid| if speaks(q) { R::send(&system[q], &contexts[q.index()]) } else { Outbox::Silent };

@@ -9,17 +9,30 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// A script for the nondeterministic choices of a step: the n-th choice takes the n-th entry, or 0 beyond the end.
 ///
 /// `pick`, `max_by_key` and `merge` promise *some* qualifying message. Natively ties go to the smallest process id; the checker,
-/// which must not know more than the prover, attaches a tape and walks through all of them with [`Tape::next_script`].
+/// which must not know more than the prover, attaches a tape and walks through all of them with [`Tape::next_script`]. The
+/// same tape decides [`Context::choose_from`](crate::Context::choose_from).
 #[derive(Debug, Default)]
 pub struct Tape {
     script: Vec<usize>,
+    seed: Option<u8>,
     taken: Mutex<Vec<(usize, usize)>>,
 }
 
 impl Tape {
     /// A tape that answers with `script`.
     pub fn new(script: Vec<usize>) -> Arc<Tape> {
-        Arc::new(Tape { script, taken: Mutex::default() })
+        Arc::new(Tape { script, seed: None, taken: Mutex::default() })
+    }
+    /// A tape that resolves ties and choices as a node does in a round with this seed. A recording does not contain the seed: a replay
+    /// tries each until it gets the recorded state.
+    pub fn seeded(seed: u8) -> Arc<Tape> {
+        Arc::new(Tape { script: vec![], seed: Some(seed), taken: Mutex::default() })
+    }
+    /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
+    pub(crate) fn choose_element(&self, len: usize, drawn: impl FnOnce(u8) -> usize) -> usize {
+        let Some(choice) = self.seed.map(drawn) else { return self.choose(len) };
+        self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((choice, len));
+        choice
     }
     /// Chooses one of `arity` possibilities, 0..arity.
     pub fn choose(&self, arity: usize) -> usize {

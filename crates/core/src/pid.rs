@@ -73,6 +73,12 @@ impl Phase {
     pub fn rotate(self, n: usize) -> Pid {
         Pid::new(self.0 % n)
     }
+    /// As the body of `coordinator`: any of the `n` processes may coordinate this phase. The checker and the prover cover every sequence
+    /// of coordinators. A node rotates, which is one of them.
+    #[inline]
+    pub fn any_process(self, n: usize) -> Pid {
+        self.rotate(n)
+    }
     /// The rotating coordinator when `first` leads phase 0.
     #[inline]
     pub fn rotate_from(self, first: Pid, n: usize) -> Pid {

@@ -23,8 +23,10 @@
 //! `sending 3 coin true request -` goes before it, for the round may never be finished. A process that is killed simply has no more lines.
 //! [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
 
+mod choices;
 mod replay;
 
+pub use choices::recorded_update;
 pub use replay::{Mismatch, Outcome, Predicate, Replay, ReplayError, What, replay, replay_on};
 
 use crate::Pid;

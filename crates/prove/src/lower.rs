@@ -22,6 +22,7 @@
 //! * `lemma/ROUND/LEMMA`: a round has the two-state lemma; the conditions of the two lines around this one assume those proved above them
 //! * `property/ROUND/PROPERTY`: the invariants before a round imply the properties of one state; the round has those of two
 //! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`: the ladder (`liveness`)
+//! * `liveness/consecutive/NAME`: without a ladder, two consecutive good phases reach a termination (`liveness`)
 //! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase (`halted`)
 //! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase (`blocking`)
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an arm, no rotation
@@ -38,7 +39,7 @@
 //! * An element of a type parameter that is a join-semilattice is a value with an order of its own: see `lattice`.
 //! * Where an option is none, the symbol of its value stands for anything.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike; see `system`.
-//! * Ties of `pick` and `max_by_key` are resolved by the adversary.
+//! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of `choose_from`.
 //! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption.
 //!
 //! # Fail closed

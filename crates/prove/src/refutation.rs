@@ -97,7 +97,7 @@ fn constants(reader: Reader<'_>) -> Vec<(String, String)> {
 }
 
 /// How often a name is primed in a condition over several rounds.
-const MOST_COPIES: usize = 9;
+const MOST_COPIES: usize = 17;
 
 /// A row for each process: fields from copy to copy, then its heard-of set, then its other symbols.
 fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {

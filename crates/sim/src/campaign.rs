@@ -12,7 +12,7 @@ use heardof_core::ir::transfer::passes_on;
 use heardof_core::process::{Process, State};
 use heardof_core::program::InForce;
 use heardof_core::spec::{Spec, Specified};
-use heardof_core::{Bounds, Map, System, Value, ir};
+use heardof_core::{Bounds, Datum, Map, Pid, Sort, System, Value, ir};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -39,16 +39,21 @@ impl<P: Specified> Choices<P> {
     /// All inputs and admissible parameters, where a word has so many values. Sizes and parameters are left out for which no inputs
     /// are found that satisfy `#[initial]`, and sizes with more than [`MAX_CHOICES`] inputs or parameters.
     pub fn all(sizes: &[usize], values: usize) -> Choices<P> {
+        Choices::with_parameters(sizes, values, &[])
+    }
+    /// As [`Choices::all`], with these values for some fields of the parameters. A size that lacks a process that they name is left out.
+    pub fn with_parameters(sizes: &[usize], values: usize, fixed: &[(String, Datum)]) -> Choices<P> {
+        let open = open_parameters(&P::Parameters::sort(), fixed);
         let of = |wanted: ir::SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
         let (resilience, initial) = (of(ir::SpecKind::Resilience), of(ir::SpecKind::Initial));
         let mut of_size = Map::new();
         for n in sizes.iter().copied() {
             let bounds = Bounds { n, values, phases: 1, nat: n };
-            if [P::Input::sort(), P::Parameters::sort()].iter().any(|sort| sort.count(&bounds) > MAX_CHOICES) {
+            if [&P::Input::sort(), &open].iter().any(|sort| sort.count(&bounds) > MAX_CHOICES) {
                 continue;
             }
             let inputs: Vec<P::Input> = P::Input::sort().enumerate(&bounds).iter().filter_map(P::Input::from_datum).collect();
-            let parameters = P::Parameters::sort().enumerate(&bounds);
+            let parameters = with_fixed(open.enumerate(&bounds), fixed, n);
             let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();
             parameters.retain(|q| resilience.iter().all(|spec| is_true(|| spec.run.of_size(n, q).unwrap_or(true))));
             parameters.retain(|q| !inputs.is_empty() && (initial.is_empty() || some_inputs(&initial, n, &inputs, q).is_some()));
@@ -80,6 +85,22 @@ impl<P: Specified> Choices<P> {
         };
         Task { inputs: (0..plan.slots).map(one).collect(), parameters, told: RefCell::default() }
     }
+}
+
+/// The sort of the parameters with `()` in the place of each fixed field: what is left to enumerate.
+pub fn open_parameters(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
+    let mut open = sort.clone();
+    if let Sort::Struct(_, fields) = &mut open {
+        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
+    }
+    open
+}
+
+/// Each of `open` with the fixed fields; none if these name a process beyond `n`.
+fn with_fixed(open: Vec<Datum>, fixed: &[(String, Datum)], n: usize) -> Vec<Datum> {
+    let exists = |value: &Datum| value.rename(&|p| Pid::new(p.index() % n.max(1))) == *value;
+    let set = |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()).filter(|_| exists(value)));
+    open.into_iter().filter_map(set).collect()
 }
 
 /// Whether the inputs of all processes satisfy `#[initial]`.

@@ -20,7 +20,7 @@ pub fn terminates<P: Specified>() -> bool {
 }
 
 /// Checks whether the survivors have to decide. They do if some phase in which every process hears exactly the survivors satisfies the
-/// safety and liveness predicates, whatever the coins. Then the proved bound applies.
+/// safety and liveness predicates, whatever the coins, and every such phase the `eventually_always` ones. Then the proved bound applies.
 ///
 /// # Errors
 /// Why they need not.
@@ -39,6 +39,11 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Resu
     let names = P::Rounds::names();
     let specs = P::specs();
     // Coordinators rotate: a phase of each.
+    let unsatisfied = |predicate: String| format!("{} of {n} processes survive, which does not satisfy `{predicate}`", survivors.len());
+    let lasting = Spec::<P>::of(&SpecKind::is_eventually_always);
+    if !lasting.is_empty() {
+        (0..n).try_for_each(|phase| good(&lasting, phase, &names, &survivors, n, parameters)).map_err(unsatisfied)?;
+    }
     let mut reason = String::new();
     for phase in 0..n {
         match good(&specs, phase, &names, &survivors, n, parameters) {
@@ -46,7 +51,7 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Resu
             Err(why) => reason = why,
         }
     }
-    Err(format!("{} of {n} processes survive, which does not satisfy `{reason}`", survivors.len()))
+    Err(unsatisfied(reason))
 }
 
 /// Checks that a phase in which every process hears the survivors is good. The error names the violated predicate.

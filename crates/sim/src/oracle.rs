@@ -7,6 +7,7 @@
 //! them in place, and digests a broadcast only once.
 
 mod bound;
+mod choices;
 mod model;
 
 pub use bound::Bound;
@@ -14,9 +15,11 @@ pub use bound::Bound;
 use crate::injected_bug::{Bug, injected};
 use crate::liveness::terminates;
 use crate::task::is_true;
+use choices::{may_choose, recorded_seed};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::transfer::of_outputs;
 use heardof_core::ir::{Speaks, SpecKind};
+use heardof_core::mailbox::Tape;
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds, State};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
@@ -92,6 +95,8 @@ pub struct Oracle<P: Process> {
     stages: usize,
     /// Whether the algorithm sees to the safety predicates itself: it may wait in every round.
     enforces: bool,
+    /// Whether `update` may call `choose_from`.
+    chooses: bool,
 }
 
 impl<P: Process> std::fmt::Debug for Oracle<P> {
@@ -113,7 +118,7 @@ impl<P: Specified> Default for Oracle<P> {
         // An algorithm whose IR cannot be read is refused when it is registered.
         let of_outputs = P::heardof_text().map_or_else(Vec::new, |algorithm| of_outputs(&algorithm));
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
-        Oracle { properties, told, safety, liveness, stages, enforces }
+        Oracle { properties, told, safety, liveness, stages, enforces, chooses: may_choose::<P>() }
     }
 }
 
@@ -218,9 +223,9 @@ impl<P: Specified> Run<'_, P> {
             *number = round;
             kernel.refill(self.system.kernel().iter().copied());
         }
-        let Run { system, recordings, parameters, tossed, bytes, .. } = self;
+        let Run { oracle, system, recordings, parameters, tossed, bytes, .. } = self;
         let tossed = if round == 0 { tossed } else { &[][..] };
-        let step = Step { system, recordings, parameters, tossed, bytes, round };
+        let step = Step { system, recordings, parameters, tossed, bytes, round, chooses: oracle.chooses };
         self.findings.process_rounds += P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
         let (_, number, kernel) = self.system.parts_mut();
         *number = round + 1;
@@ -386,6 +391,7 @@ struct Step<'a, P: Process> {
     tossed: &'a [Pid],
     bytes: &'a mut Vec<u8>,
     round: usize,
+    chooses: bool,
 }
 
 /// What a process sends in a round.
@@ -454,9 +460,13 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
                 }
                 mailbox.deliver(*q, message.clone());
             }
-            let context = context::<P>(self.recordings, self.parameters, self.round, p);
+            let mut context = context::<P>(self.recordings, self.parameters, self.round, p);
             if R::may_block() && R::ready(&self.system[p], mailbox, &context) == Progress::Block {
                 return Err(self.mismatch(p, What::State, "none yet, because `ready` returns `Block`".into(), record.state));
+            }
+            if self.chooses {
+                let seed = recorded_seed::<P, R>(&self.system[p], mailbox, &context, record.state);
+                context = context.with_choices(seed.map(Tape::seeded));
             }
             R::update(&mut self.system.parts_mut().0[p.index()], mailbox, &context);
             self.bytes.clear();

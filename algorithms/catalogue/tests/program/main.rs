@@ -5,6 +5,7 @@ mod documents;
 mod files;
 mod ghosts;
 mod incomplete;
+mod modelling;
 mod mutants_proved;
 mod prover_verdicts;
 mod restarts;

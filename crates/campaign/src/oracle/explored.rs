@@ -117,7 +117,7 @@ fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
 
     if !is(|kind| matches!(kind, SpecKind::Progress { .. }))
         || !is(|kind| *kind == SpecKind::Termination)
-        || is(|kind| matches!(kind, SpecKind::Liveness { stage: Some(_), .. }))
+        || is(|kind| matches!(kind, SpecKind::Liveness { stage: Some(1..), .. }))
     {
         return;
     }

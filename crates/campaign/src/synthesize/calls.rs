@@ -7,11 +7,14 @@ use super::Generator;
 use super::expression::Inference::{self, Expected, Open};
 use super::scope::{Place, Scope};
 use crate::tree::Part::Operand;
-use crate::tree::{Integer, Node, Part, Ty, code, separated};
+use crate::tree::{Integer, Node, Part, Symbol, Ty, code, separated};
 use heardof_builtins::{Bound, Builtin, Effects, Owner, Parameter, Signature, Type};
 
 /// The type parameters of a row, in order.
 const VARIABLES: [Type; 3] = [Type::A, Type::B, Type::C];
+
+/// The effects of the operations that are allowed in one place only.
+const PLACED: Effects = Effects::CHOICE.union(Effects::ANY_COORDINATOR);
 
 /// The types chosen for `VARIABLES`.
 type Substitution = [Option<Ty>; 3];
@@ -84,6 +87,22 @@ impl Generator {
         Some(self.loose(goal, code![Operand(call), " < ", Operand(other)]))
     }
 
+    /// The wanted operation with this effect.
+    pub(super) fn wanted_with(&self, effect: Effects) -> Option<Builtin> {
+        self.wanted.iter().copied().find(|operation| operation.effects().contains(effect))
+    }
+
+    /// A statement of `update` that assigns the result of a wanted choice to a field of the state `p`.
+    pub(super) fn wanted_choice(&mut self, scope: &Scope, p: Symbol) -> Option<Vec<Part>> {
+        let operation = self.wanted_with(Effects::CHOICE)?;
+        let (field, ty) = self.state.fields().into_iter().next().map(|(field, ty)| (field, ty.clone()))?;
+        let (goal, mut types) = (ty.option(), Substitution::default());
+        self.unify(&operation.signature().result, &goal, &mut types).then_some(())?;
+        let instance = Instance { operation, types: self.complete(scope, operation, types)?, adapter: Adapter::Identity };
+        let call = self.adapted(scope, &instance, &goal, Expected, 1);
+        Some(code![p, ".", field, " = ", Operand(call), ".unwrap_or(", p, ".", field, ".clone());\n"])
+    }
+
     /// The type of a field on which a wanted operation that changes its receiver can be called.
     pub(super) fn type_for_wanted_mutation(&mut self) -> Option<Ty> {
         let operation = *self.wanted.iter().find(|operation| operation.effects().contains(Effects::ASSIGNS))?;
@@ -121,7 +140,7 @@ impl Generator {
         let mut candidates = vec![];
         for &operation in Builtin::ALL {
             let row = operation.signature();
-            if !admits(operation) || !operation.is_public() || row.effects.contains(Effects::ASSIGNS) {
+            if !admits(operation) || !operation.is_public() || row.effects.intersects(Effects::ASSIGNS | PLACED) {
                 continue;
             }
             let adapted = match (row.result, goal) {

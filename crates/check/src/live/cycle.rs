@@ -1,7 +1,7 @@
 //! Runs with infinitely many good phases that never terminate, as cycles.
 //!
 //! The ladder rules such runs out: its stages are stable whatever happens between two good phases. Without it they are looked for:
-//! among the states at phase boundaries that have not terminated, joined by phases of any kind, a strongly connected component that
+//! among the states at phase boundaries that have not terminated, joined by the phases between good ones, a strongly connected component that
 //! holds a good phase of every stage is a run that goes round in it for ever.
 //!
 //! Worked example: a process that decides in the second of two good phases in a row, and starts again after a bad one. Two good phases
@@ -27,7 +27,7 @@ type Edges = Vec<Vec<usize>>;
 /// Looks for a cycle among `open`, the numbers of the boundary states that have not terminated.
 pub fn recurring(stepper: &mut Stepper<'_>, phases: &Phases, explored: &Explored, open: &[usize]) -> Result<Option<Recurring>, Halt> {
     let edges = |stepper: &mut Stepper<'_>, rules: &[Numbered]| edges(stepper, rules, explored, open);
-    let any = edges(stepper, &phases.any)?;
+    let any = edges(stepper, phases.rules(None))?;
     let components = components(&any);
     let good: Vec<Edges> = phases.good.iter().map(|rules| edges(stepper, rules)).collect::<Result<_, _>>()?;
     // For each stage, the components that contain one of its good phases.

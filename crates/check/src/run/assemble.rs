@@ -65,6 +65,9 @@ pub(super) fn assemble(
         None if facts.uses_coordinator => "symmetry reduction over all processes except the coordinators of the remaining phases".into(),
         None => "symmetry reduction over all processes".into(),
     });
+    if heardof_core::ir::schedule::is_scheduled(a) {
+        report.notes.push("every sequence of coordinators was tried for the explored phases".into());
+    }
     report.notes.extend(forged);
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(

@@ -68,7 +68,7 @@ impl Outcome {
     fn empty(size: &Size, rounds: Option<usize>) -> Outcome {
         let figures = Figures {
             n: size.n,
-            parameters: size.parameters.clone(),
+            parameters: heardof_core::ir::schedule::given(&size.parameters).clone(),
             configurations: 0,
             states: 0,
             successors: 0,

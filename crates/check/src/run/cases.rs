@@ -2,6 +2,7 @@
 //!
 //! Example: with n = 6 and t = 1, Byzantine Ben-Or has two cases, without and with a Byzantine process, of seven and six input vectors.
 
+use crate::coordinators::schedules;
 use crate::fault::{Fault, faults};
 use crate::inputs::{Inputs, within_limit};
 use crate::options::{CheckError, Options, parameters, requests};
@@ -43,15 +44,17 @@ pub(crate) fn cases(
 ) -> Result<Vec<Case>, CheckError> {
     let a = machine.algorithm();
     let phases = options.phases(a, n);
-    let apart = facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
-    let apart = apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
     let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
     let requests = requests(a, facts, &bounds)?;
     let (mut cases, mut total) = (vec![], 0);
-    for fault in faults(machine, facts, parameters, &bounds, apart)? {
-        let inputs = Inputs::new(&a.input, &bounds, apart, fault.byzantine)?;
-        total = within_limit((total + inputs.len()) as u128, n)?;
-        cases.push(Case { size: Size { n, parameters: parameters.clone(), phases, fault, requests: requests.clone() }, inputs });
+    for parameters in &schedules(a, facts, n, parameters, phases)? {
+        let apart = facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
+        let apart = apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
+        for fault in faults(machine, facts, parameters, &bounds, apart)? {
+            let inputs = Inputs::new(&a.input, &bounds, apart, fault.byzantine)?;
+            total = within_limit((total + inputs.len()) as u128, n)?;
+            cases.push(Case { size: Size { n, parameters: parameters.clone(), phases, fault, requests: requests.clone() }, inputs });
+        }
     }
     Ok(cases)
 }

@@ -88,7 +88,7 @@ impl Graph {
             let k = stepper.round(row) % stepper.rounds;
             let is_allowed = |is_good: &bool| node.is_good.map_or(*is_good || schedule == Schedule::Recurring, |known| known == *is_good);
             for is_good in [true, false].into_iter().filter(is_allowed) {
-                let (rules, mut states) = (if is_good { &phases.good[node.stage] } else { &phases.any }, vec![]);
+                let (rules, mut states) = (phases.rules(is_good.then_some(node.stage)), vec![]);
                 let result = stepper.successors(row, &explored.firsts, &rules[k], &mut |_, next| states.extend(explored.states.get(next)));
                 Halt::poll(stepper)?;
                 result.err().map(Halt::unless_stuck).transpose()?;

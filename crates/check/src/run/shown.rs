@@ -4,6 +4,7 @@ use super::lasso::{Lasso, lasso};
 use super::{Violation, too_large};
 use crate::counterexample::{Counterexample, Round};
 use crate::explore::{Broken, Explored, Found};
+use crate::joint::Numbered;
 use crate::live::{Failed, Failure, Phases};
 use crate::options::CheckError;
 use crate::predicate::set_of;
@@ -22,7 +23,6 @@ fn walk(
     stepper: &mut Stepper<'_>,
     explored: &Explored,
     path: &[Vec<u32>],
-    rules: &dyn Fn(usize) -> (usize, bool),
     phases: &Phases,
 ) -> Result<(Counterexample, Vec<u32>), CheckError> {
     let n = stepper.set.n;
@@ -47,25 +47,24 @@ fn walk(
         byzantine: set_of(stepper.set.fault.byzantine),
         stuck: None,
     };
-    for (k, target) in path.iter().enumerate().skip(1) {
-        let (stage, good) = rules(k);
-        row = extend(stepper, explored, phases, &mut run, &row, target, good.then_some(stage))?;
+    for target in path.iter().skip(1) {
+        row = extend(stepper, explored, &phases.any, &mut run, &row, target, false)?;
     }
     Ok((run, row))
 }
 
-/// Adds a round from `row` to a renaming of `target`, and returns that renaming. The round is good for `stage`, if there is one.
+/// Adds a round from `row` to a renaming of `target`, and returns that renaming. `rules` are those of its phase.
 fn extend(
     stepper: &mut Stepper<'_>,
     explored: &Explored,
-    phases: &Phases,
+    rules: &[Numbered],
     run: &mut Counterexample,
     row: &[u32],
     target: &[u32],
-    stage: Option<usize>,
+    is_good: bool,
 ) -> Result<Vec<u32>, CheckError> {
-    let rule = &stage.map_or(&phases.any, |stage| &phases.good[stage])[stepper.round(row) % stepper.rounds];
-    let concrete = stepper.concrete(row, &explored.firsts, rule, target, false, stage.is_some()).map_err(stuck)?;
+    let rule = &rules[stepper.round(row) % stepper.rounds];
+    let concrete = stepper.concrete(row, &explored.firsts, rule, target, false, is_good).map_err(stuck)?;
     let concrete = concrete.ok_or_else(|| not_concrete(run))?;
     // Rounds that the text does not tell apart are numbered on.
     run.rounds.push(Round { number: run.rounds.len(), ..concrete.round });
@@ -82,11 +81,11 @@ pub(super) fn show_path(
 ) -> Result<Counterexample, CheckError> {
     match path.split_last() {
         Some((last, before)) if stepper.set.machine.algorithm().specs[spec].speaks == Speaks::Step => {
-            let (mut run, row) = walk(stepper, explored, before, &|_| (0, false), phases)?;
+            let (mut run, row) = walk(stepper, explored, before, phases)?;
             last_step(stepper, explored, phases, &mut run, &row, last, (spec, true))?;
             Ok(run)
         }
-        _ => Ok(walk(stepper, explored, path, &|_| (0, false), phases)?.0),
+        _ => Ok(walk(stepper, explored, path, phases)?.0),
     }
 }
 
@@ -108,7 +107,7 @@ fn last_step(
     };
     let mut target = target.to_vec();
     stepper.canonical(&mut target).map_err(stuck)?;
-    let next = extend(stepper, explored, phases, run, row, &target, None)?;
+    let next = extend(stepper, explored, &phases.any, run, row, &target, false)?;
     if fits(stepper, &next) {
         return Ok(next);
     }
@@ -135,9 +134,9 @@ fn show_lasso(
     explored: &Explored,
     lasso: &Lasso,
 ) -> Result<(Counterexample, usize), CheckError> {
-    let (mut run, mut row) = walk(stepper, explored, &explored.path(lasso.start), &|_| (0, false), phases)?;
+    let (mut run, mut row) = walk(stepper, explored, &explored.path(lasso.start), phases)?;
     for step in &lasso.stem {
-        row = extend(stepper, explored, phases, &mut run, &row, explored.states.row(step.state), step.stage)?;
+        row = extend(stepper, explored, phases.rules(step.stage), &mut run, &row, explored.states.row(step.state), step.stage.is_some())?;
     }
     // A lap may end in a renaming of its first state. There are finitely many, so further laps return to one of them.
     let mut laps: Vec<(Vec<u32>, usize)> = vec![];
@@ -147,7 +146,8 @@ fn show_lasso(
         }
         laps.push((row.clone(), run.rounds.len()));
         for step in &lasso.cycle {
-            row = extend(stepper, explored, phases, &mut run, &row, explored.states.row(step.state), step.stage)?;
+            row =
+                extend(stepper, explored, phases.rules(step.stage), &mut run, &row, explored.states.row(step.state), step.stage.is_some())?;
         }
     }
 }
@@ -170,7 +170,7 @@ pub(super) fn show_found(
     explored: &Explored,
     found: &Found,
 ) -> Result<Violation, CheckError> {
-    let (mut run, mut row) = walk(stepper, explored, &explored.path(found.state), &|_| (0, false), phases)?;
+    let (mut run, mut row) = walk(stepper, explored, &explored.path(found.state), phases)?;
     if let (Some(to), Broken::Spec(spec)) = (&found.step_to, &found.what) {
         row = last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?;
     }
@@ -224,11 +224,11 @@ pub(super) fn show_failure(
         let explanation = format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
         return Ok(Violation { property, kind: "liveness", explanation, run });
     }
-    let mut path = explored.path(failure.state);
-    let start = path.len();
-    path.extend(failure.rounds.iter().cloned());
     let stage = failure.stage;
-    let (run, row) = walk(stepper, explored, &path, &|k| (stage.unwrap_or(0), stage.is_some() && k >= start), phases)?;
+    let (mut run, mut row) = walk(stepper, explored, &explored.path(failure.state), phases)?;
+    for target in &failure.rounds {
+        row = extend(stepper, explored, phases.rules(stage), &mut run, &row, target, stage.is_some())?;
+    }
     let name = |spec: usize| a.specs[spec].name.clone();
     let (property, explanation) = match &failure.what {
         Failed::Step(spec) => {

@@ -50,8 +50,10 @@ impl Twin<'_> {
                 let name = a.rounds.get(k + 1).map(|r| r.name.as_str());
                 self.collect(&self.progress(stage, name), worlds, &mut failed);
             }
-            let any = self.phase(&with_room(at(stage)), None);
-            self.collect(&self.progress(stage, None), any.last().expect("a phase has rounds"), &mut failed);
+            if !a.has_consecutive_good_phases() {
+                let any = self.phase(&with_room(at(stage)), Some(0));
+                self.collect(&self.progress(stage, None), any.last().expect("a phase has rounds"), &mut failed);
+            }
         }
         let terminations = specs(a, |k| *k == SpecKind::Termination);
         self.collect(&terminations, &at(stages), &mut failed);
@@ -79,7 +81,7 @@ impl Twin<'_> {
         // A cycle of worlds that have not terminated, with a good phase on it.
         let nodes: Vec<&World> = boundary.iter().filter(|w| open(w)).collect();
         let after = |w: &World, stage| self.phase(&BTreeSet::from([w.clone()]), stage).pop().unwrap_or_default();
-        let any: BTreeMap<&World, Worlds> = nodes.iter().map(|w| (*w, after(w, None))).collect();
+        let any: BTreeMap<&World, Worlds> = nodes.iter().map(|w| (*w, after(w, Some(0)))).collect();
         let leads = |from: &World, to: &World| {
             let (mut seen, mut queue) = (Worlds::new(), vec![from.clone()]);
             while let Some(w) = queue.pop() {

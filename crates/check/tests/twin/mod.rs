@@ -293,14 +293,14 @@ impl Twin<'_> {
         Ok(())
     }
 
-    /// The predicates in force in a round: those of every round, and of a good phase for `stage`.
+    /// The predicates in force in a round: those of every round, and of a good phase for `stage`; stage 0 is `eventually_always`.
     pub fn predicates(&self, round: usize, stage: Option<usize>) -> Vec<usize> {
         let a = self.machine.algorithm();
         let name = &a.rounds[round % self.rounds()].name;
         specs(a, |k| match k {
             SpecKind::Safety => true,
             SpecKind::Liveness { rounds, stage: of } => {
-                (rounds.is_empty() || rounds.contains(name)) && stage.is_some_and(|s| of.is_none_or(|of| of == s))
+                (rounds.is_empty() || rounds.contains(name)) && stage.is_some_and(|s| of.map_or(s > 0, |of| of == s || of == 0))
             }
             _ => false,
         })

@@ -7,7 +7,7 @@ use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
-use heardof_core::machine::{Machine, Moment, Stuck};
+use heardof_core::machine::{Compiled, Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
 use heardof_core::trace::{self, Trace};
 use heardof_core::typed::{Effects, Typed};
@@ -36,6 +36,8 @@ pub(super) struct Given {
     pub(super) forged: Map<Pid, Datum>,
     pub(super) coin: Option<bool>,
     pub(super) ties: Vec<usize>,
+    /// The recorded digest of its state after the round, which determines its choices.
+    pub(super) digest: Option<u64>,
     pub(super) request: Option<Datum>,
 }
 
@@ -55,6 +57,7 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
             forged: round.forged[p].clone(),
             coin: round.coins[p],
             ties: round.ties[p].clone(),
+            digest: None,
             request: round.requests[p].clone(),
         };
         teller.round(round.number, &(0..found.n).map(one).collect::<Vec<_>>())?;
@@ -69,12 +72,12 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
 }
 
 /// The run of these traces, which can be replayed. A process without a trace took no step; `alive` are those that were not killed.
-pub fn traces(machine: &dyn Machine, traces: &[Trace], alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
+pub fn traces(machine: &dyn Compiled, traces: &[Trace], alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
     let Some(first) = traces.first() else { return Ok(Run::default()) };
     let (a, n) = (machine.algorithm(), first.header.n);
     let parameters = read(&first.header.parameters, &a.parameters)?;
     let of = |p: usize| traces.iter().find(|trace| trace.header.id.index() == p);
-    let mut teller = Teller::new(machine, n, &parameters, vec![None; n]);
+    let mut teller = Teller { compiled: Some(machine), ..Teller::new(machine, n, &parameters, vec![None; n]) };
     for trace in traces {
         let p = trace.header.id;
         let coin = trace.rounds.first().map_or(trace.sending.as_ref().and_then(|sending| sending.coin), |record| record.coin);
@@ -101,6 +104,7 @@ fn given(trace: &Trace, round: usize, request: &Sort) -> Result<Given, Stuck> {
             came_back,
             heard: record.heard.iter().map(|(q, _)| *q).collect(),
             coin: record.coin,
+            digest: Some(record.state),
             request: asked(&record.request)?,
             ..Given::default()
         },
@@ -145,6 +149,8 @@ pub(super) fn rounds_read(a: &Algorithm, effects: Effects) -> bool {
 
 pub(super) struct Teller<'a> {
     machine: &'a dyn Machine,
+    /// The same machine, if the run is a recording.
+    compiled: Option<&'a dyn Compiled>,
     n: usize,
     parameters: &'a Datum,
     led: bool,
@@ -159,7 +165,7 @@ impl<'a> Teller<'a> {
         let fields = a.fields.iter().map(|field| Field { name: field.name.into(), output: field.output }).collect();
         let processes = states.iter().map(|state| Process { start: texts(state.as_ref()), ..Process::default() }).collect();
         let run = Run { fields, processes, ..Run::default() };
-        Teller { machine, n, parameters, led: rounds_read(a, Effects::COORDINATOR), states, run }
+        Teller { machine, compiled: None, n, parameters, led: rounds_read(a, Effects::COORDINATOR), states, run }
     }
 
     pub(super) fn moment<'m>(&self, id: Pid, round: usize, coin: Option<bool>, request: Option<&'m Datum>) -> Result<Moment<'m>, Stuck>
@@ -217,7 +223,10 @@ impl<'a> Teller<'a> {
                 }
                 let mailbox = if mine.ties.is_empty() { mailbox } else { mailbox.with_ties(Tape::new(mine.ties.clone())) };
                 let now = self.moment(p, number, mine.coin, mine.request.as_ref())?;
-                let after = self.machine.update(k, state, &mailbox, &now)?;
+                let after = match self.compiled.zip(mine.digest) {
+                    Some((machine, digest)) => trace::recorded_update(machine, k, state, &mailbox, &now, digest)?,
+                    None => self.machine.update(k, state, &mailbox, &now)?,
+                };
                 (step.acts, step.coin, step.ties) = (true, mine.coin, mine.ties.clone());
                 step.request = mine.request.as_ref().map(Datum::to_string);
                 step.after = texts(Some(&after));

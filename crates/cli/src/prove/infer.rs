@@ -1,10 +1,10 @@
 //! `prove --infer`: infers invariants from the algorithm, and proves the specification with them.
 
 use super::judgement::{Attempted, Judgement, judge};
-use super::{entries, output, report_defect, settings};
+use super::{output, report_defect, settings};
 use crate::args;
 use crate::check::watchdog::{Limits, default_memory_limit};
-use crate::registry::{Entry, Registry};
+use crate::registry::Entry;
 use crate::show::{json, now, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_infer::candidate::source;
@@ -17,14 +17,14 @@ use std::time::Duration;
 /// The most that one condition may take: most of the conditions that are proved at all are proved in a fraction of this.
 const CONDITION: Duration = Duration::from_secs(5);
 
-pub fn infer(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
+pub fn infer(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
     let start = now();
     let (mut verdict, mut results) = (Verdict::Holds, vec![]);
     if args.solver == args::SolverChoice::Both {
         return Err(Failure::usage("--infer takes one solver; paste the inferred invariants, then prove them with --solver both"));
     }
     let prover = settings(args)?;
-    for entry in entries(registry, args)? {
+    for entry in entries {
         let (one, figures) = infer_one(entry, args, &prover)?;
         verdict = verdict.and(one);
         results.push(figures);
@@ -55,7 +55,7 @@ fn infer_one(entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Res
     let seconds = start.elapsed().as_secs_f64();
     if !args.json {
         print_search(entry, &report);
-        print_verdicts(problem, &report, &judgement, seconds);
+        print_verdicts(entry, problem, &report, &judgement, seconds);
     }
     Ok((judgement.verdict, result(entry, problem, &report, &judgement, seconds)))
 }
@@ -77,7 +77,7 @@ fn print_search(entry: &Entry, report: &Report) {
     println!();
 }
 
-fn print_verdicts(problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) {
+fn print_verdicts(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) {
     output::print_conditions(problem, judgement.conditions.iter().filter(|judged| judged.verdict != Verdict::Holds));
     output::print_requirements(judgement);
     println!();
@@ -85,7 +85,7 @@ fn print_verdicts(problem: &Problem, report: &Report, judgement: &Judgement<'_>,
         let why = if report.hurried { "the time limit was reached" } else { "no other choice of candidates is left" };
         println!("not all safety properties are proved: {why}");
     }
-    println!("{}, with {} inferred invariants ({seconds:.2} s)\n", output::summary(problem, judgement), report.invariants.len());
+    println!("{}, with {} inferred invariants ({seconds:.2} s)\n", output::summary(entry, problem, judgement), report.invariants.len());
 }
 
 fn result(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) -> Value {
@@ -110,7 +110,7 @@ fn result(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgeme
         ("invariants", json!(invariants)),
         ("properties", json!(properties)),
     ];
-    let mut result = output::result(&entry.name, problem, judgement, seconds);
+    let mut result = output::result(entry, problem, judgement, seconds);
     search.into_iter().for_each(|(field, value)| result[field] = value);
     result
 }

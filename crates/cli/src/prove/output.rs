@@ -4,6 +4,8 @@ use super::cross_check;
 use super::judgement::{Judged, Judgement};
 use super::second::{self, Opinion};
 use crate::Verdict;
+use crate::derived::fixed_json;
+use crate::registry::Entry;
 use crate::show::table;
 use heardof_core::ir::SpecKind;
 use heardof_prove::condition::Problem;
@@ -51,12 +53,12 @@ pub fn status_text(status: &Status) -> String {
 }
 
 /// The last lines, without the time.
-pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
+pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> String {
     let judged = &judgement.conditions;
     let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
     let count = |wanted: Verdict| judged.iter().filter(|j| j.verdict == wanted).count();
     let said = if judgement.verdict == Verdict::Holds {
-        "all proved, for every n".into()
+        format!("all proved, for every n{}", entry.restriction())
     } else {
         let (proved, refuted, unknown) = (count(Verdict::Holds), count(Verdict::Violated) - vacuous, count(Verdict::Undecided));
         let vacuous = if vacuous > 0 { format!("{vacuous} vacuous, ") } else { String::new() };
@@ -76,9 +78,9 @@ pub fn summary(problem: &Problem, judgement: &Judgement<'_>) -> String {
 }
 
 /// The object of one algorithm in `--json`.
-pub fn result(name: &str, problem: &Problem, judgement: &Judgement<'_>, seconds: f64) -> Value {
+pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, seconds: f64) -> Value {
     json!({
-        "algorithm": name, "verdict": judgement.verdict.word(), "seconds": seconds,
+        "algorithm": entry.name, "fixed_parameters": fixed_json(entry), "verdict": judgement.verdict.word(), "seconds": seconds,
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
         "assumed": problem.assumed, "uncovered": problem.uncovered,
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,

@@ -15,6 +15,7 @@
 
 pub mod ghost;
 mod lower;
+mod placement;
 pub mod source;
 #[cfg(test)]
 mod tests;
@@ -116,9 +117,11 @@ impl Typed {
     /// Resolves the names of `algorithm` and infers its types.
     ///
     /// # Errors
-    /// If a name is unknown, the types do not fit, or helpers are recursive.
+    /// If a name is unknown, the types do not fit, helpers are recursive, or a nondeterministic operation is misplaced.
     pub fn new(algorithm: &ir::Algorithm) -> Result<Typed, SortError> {
-        lower::algorithm(algorithm, &resolve(algorithm)?)
+        let typed = lower::algorithm(algorithm, &resolve(algorithm)?)?;
+        placement::check(&typed)?;
+        Ok(typed)
     }
 
     /// The same with `fragment` as the last helper, for printing only. `params` are the types of its first parameters.
@@ -192,6 +195,11 @@ impl Typed {
         let needs_more = |e: &Expr| is_other_field(e) || (!matches!(e.node, Node::Call(..)) && uses_process(e));
         !terminations.clone().any(|function| function.effects().contains(Effects::NATIVE))
             && !self.reachable(terminations).into_iter().any(|body| body.any(&needs_more))
+    }
+
+    /// Whether the adversary chooses the coordinator of each phase.
+    pub fn has_arbitrary_coordinator(&self) -> bool {
+        self.visibly_has(&self.coordinator, Effects::ANY_COORDINATOR)
     }
 
     /// Whether `ready` can return `Block` in every round.

@@ -43,6 +43,11 @@ fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Requ
     Ok(context.with_coin(at.coin).with_request(request))
 }
 
+/// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this far with one.
+fn without_choice<T, Q, C>(result: T, context: &Context<Q, C>) -> Result<T, Stuck> {
+    if context.has_chosen() { Err(Stuck::Sort("only `update` may call `choose_from`".into())) } else { Ok(result) }
+}
+
 struct Sending<'a, P: Process>(&'a P, &'a Context<P::Parameters, P::Request>);
 impl<P: Process> RoundVisitor<P> for Sending<'_, P> {
     type Output = Outbox<Datum>;
@@ -102,7 +107,7 @@ impl<P: Process> Machine for Native<P> {
         let (input, context) = (typed(input)?, context::<P>(at)?);
         let state = caught(|| P::init(input, &context))?;
         at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(state.to_datum())
+        without_choice(state.to_datum(), &context)
     }
     fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
         let state: P = typed(state)?;
@@ -120,17 +125,18 @@ impl<P: Process> Machine for Native<P> {
         let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
         let outbox = caught(|| P::Rounds::visit(k, &mut Default::default(), Sending(&state, &context)))?;
         at.drew.set(at.drew.get() || context.drew_coin());
-        Ok(outbox)
+        without_choice(outbox, &context)
     }
     fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (mut state, context) = (typed::<P>(state)?, context::<P>(at)?);
+        let (mut state, context) = (typed::<P>(state)?, context::<P>(at)?.with_choices(mailbox.tape().cloned()));
         caught(|| P::Rounds::visit(k, &mut Default::default(), Updating(&mut state, mailbox, &context)))??;
         at.drew.set(at.drew.get() || context.drew_coin());
         Ok(state.to_datum())
     }
     fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
         let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
-        caught(|| P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context)))?
+        let progress = caught(|| P::Rounds::visit(k, &mut Default::default(), Asking(&state, mailbox, &context)))??;
+        without_choice(progress, &context)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
         let system = |data| System::<P>::from_data(data).ok_or_else(|| Stuck::Sort("a system of another algorithm".into()));

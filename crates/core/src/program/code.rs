@@ -314,6 +314,7 @@ pub(super) enum Method {
     Phase,
     Request,
     AllProcesses,
+    Choose(Code),
     // Of a mailbox.
     OnMailbox(Messages, Box<[Code]>, OnMailbox),
     Keyed(Messages, Each<Code>, Keyed),

@@ -151,7 +151,7 @@ impl Machine for Program {
         Ok(outbox.map(|message| self.rounds[k].message.datum(message)))
     }
     fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (mut state, ctx) = (self.state_of(state)?, self.surroundings(at)?);
+        let (mut state, ctx) = (self.state_of(state)?, self.surroundings(at)?.with_choices(mailbox.tape().cloned()));
         plain(self.update_in(k, &mut state, &self.mailbox(k, mailbox)?, &ctx))?;
         at.drew.set(at.drew.get() || ctx.drew_coin());
         Ok(self.state.datum(&state))

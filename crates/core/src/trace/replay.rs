@@ -9,6 +9,7 @@
 //!    the others one may assume that they heard what the predicate asks for.
 //! 4. *Forwarded outputs* must be outputs of some process that came to them by its rounds.
 
+use super::choices::recorded_update;
 use super::{End, Trace};
 use crate::datum::{Datum, Sort};
 use crate::heard_of::HeardOfData;
@@ -374,7 +375,8 @@ impl<'a> Run<'a> {
         for p in choice.acting.iter().filter(|p| !halted[p.index()]) {
             let message = |q: &Pid| outboxes[q.index()].message_to(*p).map(|m| (*q, m.clone()));
             let mailbox: Mailbox<Datum> = choice.heard[p.index()].iter().filter_map(message).collect();
-            next[p.index()] = machine.update(k, &self.system.now[p.index()], &mailbox, &moments[p.index()])?;
+            let record = &self.traces[p.index()].expect("an acting process has a trace").rounds[round];
+            next[p.index()] = recorded_update(machine, k, &self.system.now[p.index()], &mailbox, &moments[p.index()], record.state)?;
             let messages = mailbox.iter().map(|(q, m)| Ok((q, machine.digest_message(k, m)?))).collect::<Result<_, _>>()?;
             observed[p.index()] = Observed { messages, drew_coin: moments[p.index()].drew.get() };
         }

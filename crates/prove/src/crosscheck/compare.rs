@@ -73,7 +73,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
             _ if window.system(*item.copies.end()).is_err() => vec![],
             (None, _) => vec![self.fact(item, &window)],
             (Some(Source::RoundNumber { round }), _) if round == position => vec![self.fact(item, &window)],
-            (Some(Source::Round { round, step }), _) if round == position + step => self.round(item, &window, step),
+            (Some(Source::Round { round, step }), _) if round == (position + step) % length => self.round(item, &window, step),
             (Some(Source::Unblocked { round, waiting }), _) if round == position => vec![self.unblocked(item, &window, round, waiting)],
             (Some(Source::Spec { spec, when }), _) => vec![self.spec(item, &window, spec, when)],
             // The evaluator is not stuck, so the obligations exclude nothing that they must.

@@ -289,6 +289,9 @@ impl<'a> Evaluator<'a> {
         if let Some(range) = self.range_of(element, set) {
             self.sets[value as usize].iter().for_each(|member| add(&mut self.ranges[range].values, *member));
         }
+        if let Some(level) = self.choice_of(window, element)? {
+            self.sets[value as usize].iter().for_each(|member| add(&mut self.choices[level].candidates, *member));
+        }
         Ok(self.sets[value as usize].binary_search(&member).is_ok())
     }
 

@@ -25,7 +25,7 @@ use heardof_core::ir::SpecKind;
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
     pub(super) fn good_rounds_end(&mut self) {
-        let stages = self.stages();
+        let stages = self.good_stages();
         if stages.is_empty() {
             return;
         }

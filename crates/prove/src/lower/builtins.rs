@@ -117,6 +117,7 @@ impl<'a> Eval<'_, 'a> {
                 None => Value::none(self.terms()),
             },
             ContextOp::Processes => Value::Set(Some(self.terms().universe())),
+            ContextOp::ChooseFrom => self.any_element(at, &args[1])?,
         })
     }
 

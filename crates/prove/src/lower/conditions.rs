@@ -196,7 +196,7 @@ impl<'a> Assembly<'a> {
     }
     /// Assumes round `k` from copy `step` of the state, and what its heard-of sets satisfy.
     pub(super) fn assume_round(&mut self, draft: &mut Draft, k: usize, step: usize, good: &[usize]) -> Lowered<()> {
-        let place = after(step, false);
+        let place = self.world.before_round(k, step);
         let safety = self.of_kind(|kind| *kind == ir::SpecKind::Safety);
         self.assume_specs(draft, Origin::Safety, &safety, place);
         self.assume_specs(draft, Origin::Liveness, good, place);
@@ -385,10 +385,10 @@ impl<'a> Assembly<'a> {
     }
     /// Assumes the lemmas about round `k`, executed as step `step`. They are proved from what is assumed of the round already.
     pub(super) fn assume_lemmas(&mut self, draft: &mut Draft, k: usize, step: usize) {
-        let ends = k + 1 == self.algorithm.rounds.len();
+        let when = When::Step(self.world.before_round(k, step), self.world.after_round(k, step));
         for spec in self.lemmas(k) {
             // One that cannot be said is reported where it is to be proved.
-            match self.spec(spec, When::Step(after(step, false), after(step + 1, ends))) {
+            match self.spec(spec, when) {
                 Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)), formula),
                 Err(_) => draft.misses(self.name(spec)),
             }

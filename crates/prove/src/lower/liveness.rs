@@ -7,6 +7,9 @@
 //! middle of it the progress predicate need not hold. Where it does, the condition follows from one of each round
 //! ([`Condition::steps`]), which are easier to prove.
 //!
+//! The phases that must keep a stage satisfy the `eventually_always` predicates. If there are no others, good phases follow each other
+//! directly, and no stage has to be kept. Then the stages may be left out if [`CONSECUTIVE_PHASES`] good phases suffice.
+//!
 //! Worked example: two-phase commit has a waypoint before Outcome, so stage 1 is Prepare and Votes in one condition
 //! (`liveness/1/Votes/manager_decided`) and Outcome in another (`liveness/1/Outcome/all_decided`).
 
@@ -15,8 +18,11 @@ use super::world::{Lowered, Place};
 use crate::condition::{Condition, ConditionKind};
 use crate::origin::Origin;
 use crate::requirement::Subject;
-use heardof_core::ir::SpecKind;
+use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
 use std::collections::BTreeSet;
+
+/// How many good phases in a row must reach termination if there are no stages: one to recover from bad phases, and one to finish.
+const CONSECUTIVE_PHASES: usize = 2;
 
 impl Assembly<'_> {
     /// The progress predicates of a stage at the end of a phase.
@@ -31,10 +37,7 @@ impl Assembly<'_> {
     /// The predicates of a good phase of a stage that speak of round `k`.
     pub(super) fn good(&self, stage: usize, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
-        self.of_kind(|kind| match kind {
-            SpecKind::Liveness { rounds, stage: s } => (rounds.is_empty() || rounds.contains(name)) && s.is_none_or(|s| s == stage),
-            _ => false,
-        })
+        self.of_kind(|kind| kind.constrains(stage, name))
     }
 
     /// The stages that have a progress predicate. Stages are numbered from 1.
@@ -46,16 +49,29 @@ impl Assembly<'_> {
         stages.collect()
     }
 
+    /// The stages whose good phases the proof of termination assumes.
+    pub(super) fn good_stages(&self) -> BTreeSet<usize> {
+        let (stages, terminates) = (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
+        if stages.is_empty() && terminates && self.algorithm.source.has_consecutive_good_phases() { BTreeSet::from([1]) } else { stages }
+    }
+
     /// All conditions of the ladder.
     pub(super) fn liveness(&mut self) {
         let stages = self.stages();
         let last = stages.last().copied().unwrap_or(0);
+        let consecutive = self.algorithm.source.has_consecutive_good_phases();
         for stage in stages {
             self.climb(stage);
-            self.stays(stage);
+            if !consecutive {
+                self.stays(stage);
+            }
         }
         for spec in self.of_kind(|kind| *kind == SpecKind::Termination) {
             let name = self.name(spec);
+            if last == 0 && consecutive {
+                self.after_consecutive_phases(spec);
+                continue;
+            }
             if last == 0 {
                 self.gap(
                     Subject::Spec(spec),
@@ -71,15 +87,26 @@ impl Assembly<'_> {
         }
     }
 
-    /// Assumes rounds `from..=to`, the first from copy 0 of the state, and the invariants between them.
-    fn assume_rounds(&mut self, draft: &mut Draft, from: usize, to: usize, stage: Option<usize>) -> Lowered<()> {
-        for k in from..=to {
-            let good = stage.map_or_else(Vec::new, |stage| self.good(stage, k));
-            self.assume_round(draft, k, k - from, &good)?;
-            self.assume_lemmas(draft, k, k - from);
-            if k < to {
-                let invariants = self.invariants(k + 1);
-                self.assume_specs(draft, Origin::Invariant, &invariants, after(k + 1 - from, false));
+    /// The condition `liveness/consecutive/NAME`: a termination holds after [`CONSECUTIVE_PHASES`] good phases in a row.
+    fn after_consecutive_phases(&mut self, spec: usize) {
+        let (name, mut draft) = (self.name(spec), self.before(0));
+        let rounds = CONSECUTIVE_PHASES * self.algorithm.rounds.len();
+        let end = self.world.before_round(0, rounds);
+        let goal = self.assume_rounds(&mut draft, 0, rounds - 1, 1).and_then(|()| self.spec(spec, When::At(end)));
+        self.prove(Subject::Spec(spec), &format!("liveness/consecutive/{name}"), ConditionKind::Liveness, &draft, goal, name);
+    }
+
+    /// Assumes rounds `from..=to` with the predicates of `stage`, the first from copy 0 of the state, and the invariants between them.
+    /// Rounds beyond the phase are those of the next.
+    fn assume_rounds(&mut self, draft: &mut Draft, from: usize, to: usize, stage: usize) -> Lowered<()> {
+        let length = self.algorithm.rounds.len();
+        for number in from..=to {
+            let (k, step) = (number % length, number - from);
+            self.assume_round(draft, k, step, &self.good(stage, k))?;
+            self.assume_lemmas(draft, k, step);
+            if number < to {
+                let invariants = self.invariants((k + 1) % length);
+                self.assume_specs(draft, Origin::Invariant, &invariants, self.world.after_round(k, step));
             }
         }
         Ok(())
@@ -97,7 +124,7 @@ impl Assembly<'_> {
             }
             let mut draft = self.before(from);
             self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
-            let trouble = self.assume_rounds(&mut draft, from, k, Some(stage)).err();
+            let trouble = self.assume_rounds(&mut draft, from, k, stage).err();
             for &spec in &goals {
                 let name = self.name(spec);
                 let there = after(k + 1 - from, ends);
@@ -115,13 +142,13 @@ impl Assembly<'_> {
         }
     }
 
-    /// A stage, once reached at the end of a phase, is there at the end of the next, whatever the network does.
+    /// A stage, once reached at the end of a phase, is there at the end of the next, which need not be good.
     fn stays(&mut self, stage: usize) {
         let rounds = self.algorithm.rounds.len();
         let reached = self.at_end(stage);
         let mut draft = self.before(0);
         self.assume_specs(&mut draft, Origin::Progress, &reached, Place::HERE);
-        let trouble = self.assume_rounds(&mut draft, 0, rounds - 1, None).err();
+        let trouble = self.assume_rounds(&mut draft, 0, rounds - 1, EVENTUALLY_ALWAYS).err();
         let through = match trouble {
             None => (0..rounds - 1).flat_map(|k| self.stays_for_a_round(stage, k, &reached, &reached)).collect(),
             Some(_) => vec![],
@@ -150,7 +177,7 @@ impl Assembly<'_> {
         let round = if occurrence == 1 { name.clone() } else { format!("{name}#{occurrence}") };
         let mut draft = self.before(k);
         self.assume_specs(&mut draft, Origin::Progress, reached, Place::HERE);
-        let trouble = self.assume_round(&mut draft, k, 0, &[]).err();
+        let trouble = self.assume_round(&mut draft, k, 0, &self.good(EVENTUALLY_ALWAYS, k)).err();
         self.assume_lemmas(&mut draft, k, 0);
         let made = self.conditions.len();
         for &spec in goals {

@@ -25,7 +25,7 @@ impl<'a> Eval<'_, 'a> {
                 self.here(first)
             }
             // A choice between literal phases has the sort of a count, hence `phase_of`.
-            PhaseOp::Rotate => {
+            PhaseOp::Rotate | PhaseOp::AnyProcess => {
                 let from = vec![(self.phase_of(phase), Sort::Time)];
                 self.rotated(at, op.into(), Rotation::Rotate, from, &args[1])?
             }

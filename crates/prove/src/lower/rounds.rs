@@ -14,7 +14,7 @@ use super::eval::{Eval, Moment, Obligation};
 use super::simplify::under;
 use super::sources::Source;
 use super::value::Value;
-use super::world::{Lowered, Place, World};
+use super::world::{Lowered, World};
 use crate::term::{Sort, Term, TermNode, Terms};
 use heardof_core::typed::Round;
 
@@ -30,8 +30,8 @@ pub(super) struct Relation {
 }
 
 /// An evaluation by a process that has not halted, at the start of a round; with the process.
-fn acting<'w, 'a>(world: &'w mut World<'a>, step: usize) -> Lowered<(Eval<'w, 'a>, Term)> {
-    let place = Place { copy: step, start: false, phases: 0 };
+fn acting<'w, 'a>(world: &'w mut World<'a>, round: &Round, step: usize) -> Lowered<(Eval<'w, 'a>, Term)> {
+    let place = world.before_round(world.index_of(round), step);
     let variable = world.terms.variable("i", Sort::Process);
     let id = world.terms.var(variable);
     let mut eval = Eval::new(world);
@@ -45,7 +45,7 @@ fn acting<'w, 'a>(world: &'w mut World<'a>, step: usize) -> Lowered<(Eval<'w, 'a
 /// The relation of a round from one copy of the state to the next.
 pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize) -> Lowered<Relation> {
     let (before, after) = (world.state(step)?, world.state(step + 1)?);
-    let (mut eval, active) = acting(world, step)?;
+    let (mut eval, active) = acting(world, round, step)?;
     let (me, scope) = (eval.me.map(|me| me.id), eval.scope.clone());
     let i = me.ok_or_else(|| super::world::Trouble { at: Default::default(), what: "nobody acts".into() })?;
     let state = before.at(eval.terms(), &[i]);
@@ -86,7 +86,7 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
 
 /// What must hold for `send` to be defined, for any receiver.
 fn sending<'a>(world: &mut World<'a>, round: &'a Round, step: usize) -> Lowered<Vec<Obligation>> {
-    let (mut eval, _) = acting(world, step)?;
+    let (mut eval, _) = acting(world, round, step)?;
     let Some(me) = eval.me else { return Ok(vec![]) };
     let receiver = eval.terms().variable("to", Sort::Process);
     eval.scope.push(receiver);
@@ -98,7 +98,7 @@ fn sending<'a>(world: &mut World<'a>, round: &'a Round, step: usize) -> Lowered<
 
 /// That no process that has not halted waits in `round` for ever: `ready` does not block on what it heard.
 pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowered<(Term, Vec<Obligation>)> {
-    let (mut eval, _) = acting(world, 0)?;
+    let (mut eval, _) = acting(world, round, 0)?;
     let Some(ready) = &round.ready else { return Ok((eval.terms().bool(true), vec![])) };
     let scope = eval.scope.clone();
     let state = match eval.me {

@@ -4,11 +4,14 @@
 
 use super::builtins::unsupported;
 use super::eval::{Eval, Quantifier, closure, trouble};
+use super::symbols::scalar;
 use super::value::{Value, is_empty};
-use super::world::Lowered;
-use crate::term::{Sort, Term, Terms};
+use super::world::{Fact, Lowered};
+use crate::origin::Origin;
+use crate::term::{Role, Sort, Term, Terms};
+use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
-use heardof_core::typed::{Expr, SetOp};
+use heardof_core::typed::{Builtin, ContextOp, Expr, SetOp};
 
 impl<'a> Eval<'_, 'a> {
     pub(super) fn of_set(&mut self, at: Pos, op: SetOp, args: &'a [Expr]) -> Lowered<Value> {
@@ -78,6 +81,30 @@ impl<'a> Eval<'_, 'a> {
         let Some(set) = set else { return self.terms().bool(false) };
         let inside = self.terms().member(element, set);
         self.here(inside)
+    }
+
+    /// `ctx.choose_from(set)`: a new function of the process, of which only `(∃e. e ∈ set) ⇒ choice(i) ∈ set` is known.
+    pub(super) fn any_element(&mut self, at: Pos, set: &'a Expr) -> Lowered<Value> {
+        let op = Builtin::from(ContextOp::ChooseFrom);
+        // A set of literals has the sort of counts, whatever its type is.
+        let Some(Data::Set(element)) = self.world.algorithm.sort(&set.ty) else { return unsupported(at, op) };
+        let Some(set) = self.set(set)? else { return Ok(Value::none(self.terms())) };
+        let Some(sort) = scalar(&self.world.abstracted(&element)) else { return unsupported(at, op) };
+        let scope = self.scope.clone();
+        let terms = self.terms();
+        let sorts: Vec<Sort> = scope.iter().map(|variable| terms.variable_sort(*variable)).collect();
+        let arguments: Vec<Term> = scope.iter().map(|variable| terms.var(*variable)).collect();
+        let about = terms.declare("choice", &sorts, sort, Role::Aggregate);
+        let (chosen, variable) = (terms.app(about, &arguments), terms.variable("e", sort));
+        let any = terms.var(variable);
+        let (has_chosen, has_any) = (terms.member(chosen, set), terms.member(any, set));
+        let has_some = terms.exists(&[variable], has_any);
+        let axiom = terms.implies(has_some, has_chosen);
+        let axiom = terms.forall(&scope, axiom);
+        let (formula, has_some) = (terms.renamed(axiom), terms.renamed(has_some));
+        self.world.facts.push(Fact { about, label: Origin::Axiom(op.name()).to_string(), formula });
+        let is_some = self.here(has_some);
+        Ok(Value::where_some(self.terms(), is_some, Value::Scalar(chosen)))
     }
 
     /// `Set::of([a, b, ..])`

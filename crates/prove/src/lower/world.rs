@@ -268,6 +268,14 @@ impl<'a> World<'a> {
     pub(super) fn index_of(&self, round: &Round) -> usize {
         self.algorithm.rounds.iter().position(|known| std::ptr::eq(known, round)).expect("a round of this algorithm")
     }
+    /// The place before round `k` of the phase, if `step` rounds have passed since copy 0.
+    pub(super) fn before_round(&self, k: usize, step: usize) -> Place {
+        Place { copy: step, start: false, phases: step.saturating_sub(k).div_ceil(self.algorithm.rounds.len()) }
+    }
+    /// The place after that round.
+    pub(super) fn after_round(&self, k: usize, step: usize) -> Place {
+        self.before_round((k + 1) % self.algorithm.rounds.len(), step + 1)
+    }
     /// Of how many rounds some formula spoke.
     pub(super) fn steps(&self) -> usize {
         self.chances.len()

@@ -2,12 +2,12 @@
 //!
 //! The proof counts phases whose heard-of sets satisfy the liveness predicates, and allows any phases between them. A run records its
 //! heard-of sets, so its good phases can be counted under any faults. A process that has completed as many as the proof requires must have
-//! decided.
+//! decided. The count starts again after a phase that violates an `eventually_always` predicate.
 
 use super::{Oracle, Recording, Run, context};
-use heardof_core::ir::SpecKind;
+use heardof_core::ir::EVENTUALLY_ALWAYS;
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
-use heardof_core::spec::{Spec, Specified};
+use heardof_core::spec::Specified;
 use heardof_core::{Mailbox, Pid};
 
 /// The result of checking the bound in a run.
@@ -32,17 +32,20 @@ impl<P: Specified> Oracle<P> {
         let (names, mut boxes, mut reached) = (P::Rounds::names(), Default::default(), 0);
         let phases = recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0) / P::Rounds::len();
         for phase in 0..phases {
-            let mut good = true;
+            let (mut good, mut keeps_stage) = (true, true);
             for (k, name) in names.iter().enumerate() {
                 let silent = P::Rounds::visit(k, &mut boxes, Silent(&run));
                 run.hear(phase * P::Rounds::len() + k, &silent);
                 run.hears_in_absence();
-                good &= self.liveness.iter().all(|predicate| !speaks(predicate, reached + 1, name) || run.holds(predicate));
+                let is_good_for =
+                    |stage| self.liveness.iter().all(|predicate| !predicate.kind.constrains(stage, name) || run.holds(predicate));
+                good &= is_good_for(reached + 1);
+                keeps_stage &= is_good_for(EVENTUALLY_ALWAYS);
                 if run.round(&mut boxes).is_err() {
                     return Bound::Open;
                 }
             }
-            reached += usize::from(good);
+            reached = if keeps_stage { reached + usize::from(good) } else { 0 };
             if good && reached == self.stages {
                 let there = |p: &Pid| recordings[p.index()].rounds.len() >= (phase + 1) * P::Rounds::len();
                 let late = Pid::all(inputs.len()).filter(there).find(|p| !run.system[*p].settled());
@@ -64,16 +67,6 @@ impl<P: Specified> Run<'_, P> {
             data.safe[p.index()] = data.safe[here.index()].clone();
         }
         data.active.refill(Pid::all(data.heard.len()));
-    }
-}
-
-/// Whether a liveness predicate speaks of this round of the good phase that leads to `stage`.
-fn speaks<P: Process>(predicate: &Spec<P>, stage: usize, round: &str) -> bool {
-    match &predicate.kind {
-        SpecKind::Liveness { rounds, stage: of } => {
-            (rounds.is_empty() || rounds.iter().any(|name| name == round)) && of.is_none_or(|of| of == stage)
-        }
-        _ => false,
     }
 }
 

@@ -12,9 +12,10 @@
 
 use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::lockstep::{Choice, step};
+use heardof_core::lockstep::{Choice, step_seeded};
 use heardof_core::process::{Faults, Process};
 use heardof_core::spec::{Spec, Specified};
+use heardof_core::value::digest;
 use heardof_core::{HeardOf, Pid, Set, System, Value};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -28,11 +29,11 @@ impl<P: Specified> Oracle<P> {
             let gone: Set<Pid> = Pid::all(recordings.len()).filter(|p| recordings[p.index()].rounds.len() <= round).collect();
             let next = if may_lie {
                 let choice = recorded(&system, recordings).with_acting(Pid::all(recordings.len()).filter(|p| !gone.contains(p)).collect());
-                complete(&system, &choice)
+                self.complete(&system, &choice, recordings)
             } else {
                 let Some((choice, heard)) = self.completed(&system, recordings, &gone, before.as_ref()) else { return broken };
                 before = Some(heard);
-                complete(&system, &choice)
+                self.complete(&system, &choice, recordings)
             };
             // The algorithm panics there, which is not a violation of a property.
             let Some(next) = next else { return broken };
@@ -41,6 +42,17 @@ impl<P: Specified> Oracle<P> {
             system = next;
         }
         broken
+    }
+
+    /// The next state, with the recorded choices; or `None` if the algorithm panics: no node has executed this step before.
+    fn complete(&self, system: &System<P>, choice: &Choice<P>, recordings: &[Recording]) -> Option<System<P>> {
+        let next = |choice: &Choice<P>, seeds: &[u8]| catch_unwind(AssertUnwindSafe(|| step_seeded(system, choice, seeds))).ok();
+        let seed = |p: Pid| {
+            let record = recordings[p.index()].rounds.get(system.round()).filter(|_| self.chooses)?;
+            let alone = choice.clone().with_acting(Set::of([p]));
+            (0..=u8::MAX).find(|seed| next(&alone, &vec![*seed; system.n()]).is_some_and(|after| digest(&after[p]) == record.state))
+        };
+        next(choice, &Pid::all(system.n()).map(|p| seed(p).unwrap_or(0)).collect::<Vec<u8>>())
     }
 
     /// Adds the properties that do not hold of a state, and of the step that led to it.
@@ -82,11 +94,6 @@ fn recorded<P: Process>(system: &System<P>, recordings: &[Recording]) -> Choice<
         recording.rounds.get(round).map_or_else(Set::new, |record| record.heard.iter().map(|(q, _)| *q).collect::<Set<Pid>>())
     };
     Choice::new(recordings.iter().map(heard).collect()).with_coins(recordings.iter().map(|recording| recording.coin(round)).collect())
-}
-
-/// The next state, or `None` if the algorithm panics: no node has executed this step before.
-fn complete<P: Process>(system: &System<P>, choice: &Choice<P>) -> Option<System<P>> {
-    catch_unwind(AssertUnwindSafe(|| step(system, choice))).ok()
 }
 
 fn heard_of<P: Process>(system: &System<P>, choice: &Choice<P>) -> HeardOf<P> {

@@ -31,7 +31,7 @@ pub enum MarkKind {
     Always,
     /// `#[invariant(before(A, B))]`
     Before(Vec<Path>),
-    /// `#[liveness(rounds(A, B), stage = k)]`
+    /// `#[liveness(rounds(A, B), stage = k)]`; `eventually_always` is the stage [`EVENTUALLY_ALWAYS`]
     Liveness(Vec<Path>, Option<usize>),
     /// `#[progress(stage = k, before(A, B))]`
     Progress(usize, Vec<Path>),
@@ -64,6 +64,9 @@ impl Mark {
 
 /// The highest stage of progress. Every stage up to the highest that is written costs the tools a good phase.
 pub const MAX_STAGE: usize = 100;
+
+/// The stage that stands for `eventually_always` in the IR.
+pub const EVENTUALLY_ALWAYS: usize = 0;
 
 /// What was taken off a function.
 pub enum Taken {
@@ -131,6 +134,7 @@ impl Parse for Word {
         let name: Ident = input.parse()?;
         match name.to_string().as_str() {
             "always" => Ok(Word::Always(name)),
+            "eventually_always" => Ok(Word::Stage(name, EVENTUALLY_ALWAYS)),
             "before" | "rounds" => {
                 if !input.peek(syn::token::Paren) {
                     return Err(syn::Error::new_spanned(&name, format!("`{name}` names rounds\nhelp: write `{name}(Collect, Propose)`")));
@@ -164,7 +168,7 @@ impl Parse for Word {
     }
 }
 
-const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`, `lemma(rounds(A))`, `liveness(rounds(A), stage = 1)` and `progress(stage = 1, before(A))`";
+const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`, `lemma(rounds(A))`, `liveness(rounds(A), stage = 1)`, `liveness(eventually_always)` and `progress(stage = 1, before(A))`";
 
 fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     let words = match &attr.meta {
@@ -175,7 +179,7 @@ fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     let allowed: &[&str] = match name.to_string().as_str() {
         "invariant" => &["always", "before"],
         "lemma" => &["rounds"],
-        "liveness" => &["rounds", "stage"],
+        "liveness" => &["rounds", "stage", "eventually_always"],
         "progress" => &["stage", "before"],
         _ => &[],
     };
@@ -200,6 +204,10 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
         match word {
             Word::Always(name) => always = Some(name),
             Word::Rounds(_, paths) => rounds = paths,
+            Word::Stage(word, _) if stage.is_some() => {
+                let help = "`eventually_always` applies to every stage: delete one of them";
+                return Err(syn::Error::new_spanned(word, format!("`eventually_always` and `stage` in one mark\nhelp: {help}")));
+            }
             Word::Stage(_, k) => stage = Some(k),
         }
     }
@@ -254,6 +262,7 @@ mod tests {
         assert_eq!(mark(parse_quote!(#[progress(before(A), stage = 1)])), Ok(MarkKind::Progress(1, rounds(&["A"]))));
         assert_eq!(mark(parse_quote!(#[liveness])), Ok(MarkKind::Liveness(vec![], None)));
         assert_eq!(mark(parse_quote!(#[liveness(rounds(A), stage = 1)])), Ok(MarkKind::Liveness(rounds(&["A"]), Some(1))));
+        assert_eq!(mark(parse_quote!(#[liveness(eventually_always)])), Ok(MarkKind::Liveness(vec![], Some(EVENTUALLY_ALWAYS))));
         assert_eq!(mark(parse_quote!(#[termination])), Ok(MarkKind::Termination));
     }
 
@@ -267,6 +276,9 @@ mod tests {
         check(parse_quote!(#[invariant(before(A), before(B))]), "`before` twice in one mark");
         check(parse_quote!(#[invariant(before())]), "`before` without a round");
         check(parse_quote!(#[invariant(before)]), "`before` names rounds");
+        check(parse_quote!(#[liveness(stage = 0)]), "a stage is a number from 1");
+        check(parse_quote!(#[liveness(eventually_always, stage = 1)]), "`eventually_always` and `stage` in one mark");
+        check(parse_quote!(#[progress(eventually_always)]), "`progress` takes no `eventually_always`");
         check(parse_quote!(#[progress]), "`progress` without a stage");
         check(parse_quote!(#[progress(stage = 0)]), "a stage is a number from 1");
         check(parse_quote!(#[liveness(stage = 101)]), "a stage is at most 100");

@@ -118,6 +118,7 @@ impl Notation<'_> {
             (Context(ContextOp::Coin), _) => atom("coin_p"),
             (Context(ContextOp::Request), _) => atom("request_p"),
             (Context(ContextOp::Processes), _) => atom("Π"),
+            (Context(ContextOp::ChooseFrom), [_]) => applied("choose", self.all(args)),
             (System(SystemOp::Kernel), _) => atom(format!("K(<r){mark}")),
             (System(SystemOp::Initially), [i]) => atom(format!("state_{}⁰", self.at(i, Level::Atom).flat())),
             (HeardOf(HeardOfOp::Of), [p]) => atom(format!("HO{mark}({})", self.at(p, Level::Any).flat())),
@@ -254,6 +255,7 @@ impl Notation<'_> {
         let minus = |other: &Expr| cat([whole(Level::Sum), text(" − "), self.at(other, Level::Product)]);
         Some(match (op, args) {
             (Builtin::Phase(PhaseOp::Number) | Builtin::Pid(PidOp::Index), _) => self.formula(of),
+            (Builtin::Phase(PhaseOp::AnyProcess), _) => atom("any process"),
             (Builtin::Phase(PhaseOp::Rotate), [n]) => modulo(whole(Level::Product), n),
             (Builtin::Phase(PhaseOp::RotateFrom), [first, n]) => {
                 modulo(text(format!("({} + {})", self.at(first, Level::Sum).flat(), whole(Level::Sum).flat())), n)

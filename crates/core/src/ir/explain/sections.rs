@@ -73,7 +73,11 @@ fn good_phases(listing: &mut Listing, typed: &Typed) {
     grouped(listing, typed, "Communication predicate for liveness, a good phase:", liveness, |spec| {
         let SpecKind::Liveness { rounds, stage } = &spec.kind else { return in_rounds(&[]) };
         let place = in_rounds(rounds);
-        stage.map_or_else(|| place.clone(), |stage| format!("{place}, for stage {stage}"))
+        match stage {
+            _ if spec.kind.is_eventually_always() => format!("{place}, in every phase from some phase on"),
+            Some(stage) => format!("{place}, for stage {stage}"),
+            None => place,
+        }
     });
 }
 
@@ -234,12 +238,13 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
 
 /// The signs that a reader may not know, as far as the listing uses them.
 pub(super) fn legend(listing: &mut Listing) {
-    const SIGNS: [(&str, &str); 8] = [
+    const SIGNS: [(&str, &str); 9] = [
         ("⊥", "⊥: no value"),
         ("mb_p", "mb_p: the messages that p received in this round, by sender; dom(mb_p) ⊆ HO(p)"),
         ("⁰", "x⁰: the value at the start"),
         ("′", "x′: the value one round later"),
         ("coin_", "coin_p: the coin of p in this round"),
+        ("choose(", "choose(S): an arbitrary element of S, chosen anew each time; ⊥ if S is empty"),
         ("K(<r)", "K(<r): the processes that all processes heard in every earlier round"),
         ("∈ K\n", "K: the kernel of this round, ∩ HO(p)"),
         ("state_", "state_p: all variables of p"),

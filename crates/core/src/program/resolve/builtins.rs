@@ -21,9 +21,9 @@ impl<'a> Resolver<'a> {
     pub(super) fn builtin(&mut self, op: Builtin, args: &'a [Expr]) -> Resolved<Term> {
         Ok(match op {
             Builtin::Function(op) => self.of_function(op, args)?,
-            Builtin::Context(op) if self.known(&args[0]).is_some() => of_context(op),
+            Builtin::Context(op) if self.known(&args[0]).is_some() => self.of_context(op, args),
             // A computed context is still the only one, but computing it can panic.
-            Builtin::Context(op) => Term::Code(Code::Block([self.code(&args[0]), of_context(op).code()].into())),
+            Builtin::Context(op) => Term::Code(Code::Block([self.code(&args[0]), self.of_context(op, args).code()].into())),
             Builtin::Mailbox(op) => self.of_mailbox(op, args)?,
             Builtin::System(op) => self.of_system(op, self.subject(&args[0])?, args)?,
             Builtin::HeardOf(op) => self.of_heard(op, self.subject(&args[0])?, args)?,
@@ -33,7 +33,9 @@ impl<'a> Resolver<'a> {
             Builtin::Integer(op) => self.of_integer(op, &args[0], &args[1]),
             Builtin::Phase(PhaseOp::Number) => Term::Count(Count::OfPhase(self.code(&args[0]))),
             Builtin::Phase(PhaseOp::IsFirst) => Term::Test(Test::IsFirst(self.code(&args[0]))),
-            Builtin::Phase(PhaseOp::Rotate) => Term::method(Method::Rotate(self.code(&args[0]), self.count(&args[1]))),
+            Builtin::Phase(PhaseOp::Rotate | PhaseOp::AnyProcess) => {
+                Term::method(Method::Rotate(self.code(&args[0]), self.count(&args[1])))
+            }
             Builtin::Phase(PhaseOp::RotateFrom) => {
                 Term::method(Method::RotateFrom(self.code(&args[0]), self.code(&args[1]), self.count(&args[2])))
             }
@@ -88,6 +90,22 @@ impl<'a> Resolver<'a> {
             FunctionOp::MapOn => Term::method(Method::MapOn(self.code(&args[0]), self.lambda(&args[1])?)),
             FunctionOp::PhaseNew => self.unary(args, |number| Ok(AnyValue::phase(Phase::new(usize(number)?)))),
         })
+    }
+
+    fn of_context(&mut self, op: ContextOp, args: &'a [Expr]) -> Term {
+        match op {
+            ContextOp::Id => Term::method(Method::Id),
+            ContextOp::N => Term::Count(Count::N),
+            ContextOp::Round => Term::Count(Count::Round),
+            ContextOp::Phase => Term::method(Method::Phase),
+            ContextOp::Coordinator => Term::method(Method::Coordinator),
+            ContextOp::IsCoordinator => Term::Test(Test::IsCoordinator),
+            ContextOp::Parameters => Term::Code(read(Root::Parameters)),
+            ContextOp::Coin => Term::Test(Test::Coin),
+            ContextOp::Request => Term::method(Method::Request),
+            ContextOp::Processes => Term::method(Method::AllProcesses),
+            ContextOp::ChooseFrom => Term::method(Method::Choose(self.code(&args[1]))),
+        }
     }
 
     fn quantifier(&mut self, all: bool, domain: Domain, test: &'a Expr) -> Resolved<Term> {
@@ -257,21 +275,6 @@ impl<'a> Resolver<'a> {
             (IntegerOp::AbsDiff, None) => Term::Count(Count::Distance(Box::new((self.count(a), self.count(b))))),
             (IntegerOp::AbsDiff, Some(_)) => Term::Count(Count::SignedDistance(Box::new((self.code(a), self.code(b))))),
         }
-    }
-}
-
-fn of_context(op: ContextOp) -> Term {
-    match op {
-        ContextOp::Id => Term::method(Method::Id),
-        ContextOp::N => Term::Count(Count::N),
-        ContextOp::Round => Term::Count(Count::Round),
-        ContextOp::Phase => Term::method(Method::Phase),
-        ContextOp::Coordinator => Term::method(Method::Coordinator),
-        ContextOp::IsCoordinator => Term::Test(Test::IsCoordinator),
-        ContextOp::Parameters => Term::Code(read(Root::Parameters)),
-        ContextOp::Coin => Term::Test(Test::Coin),
-        ContextOp::Request => Term::method(Method::Request),
-        ContextOp::Processes => Term::method(Method::AllProcesses),
     }
 }
 

@@ -18,6 +18,11 @@ impl<'a> Frame<'a> {
             Method::Phase => AnyValue::phase(self.ctx()?.phase()),
             Method::Request => AnyValue::option(self.ctx()?.request().map(|request| request.0.clone())),
             Method::AllProcesses => AnyValue::pids(&self.ctx()?.processes()),
+            Method::Choose(set) => {
+                let set = self.eval(set)?;
+                let candidates = elements(&set)?;
+                AnyValue::option(candidates.get(self.ctx()?.choose_index(candidates.len())).cloned())
+            }
 
             Method::PhaseOf(domain) => AnyValue::phase(self.phase_of(*domain)?),
             Method::CoordinatorOf(domain) => AnyValue::pid(self.coordinator_of(*domain)?),
