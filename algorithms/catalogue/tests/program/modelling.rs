@@ -43,8 +43,8 @@ fn check_and_explain_handle_each_construct() {
 }
 
 #[test]
-fn simulate_handles_each_construct() {
-    assert_cases(&["simulate"]);
+fn simulate_and_cluster_handle_each_construct() {
+    assert_cases(&["simulate", "cluster"]);
 }
 
 #[test]
