@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod documents;
+mod evidence;
 mod files;
 mod ghosts;
 mod incomplete;

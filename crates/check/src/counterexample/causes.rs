@@ -33,6 +33,8 @@ pub struct Causes {
     pub request: Option<Datum>,
     /// Whether the process could also reach another state by breaking a tie or making a choice differently.
     pub has_choice: bool,
+    /// Whether the process halts in its next state.
+    pub halts: bool,
 }
 
 /// A message to a process.
@@ -114,6 +116,7 @@ impl Scene<'_> {
             coin: self.round.coins[i].filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
             request: moment.request.filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() })).cloned(),
             has_choice: self.outcomes(&heard, &moment).any(|state| state.as_ref() != Some(after)),
+            halts: self.machine.halted(after) == Ok(true),
         })
     }
 

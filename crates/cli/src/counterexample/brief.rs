@@ -138,8 +138,10 @@ impl Brief<'_> {
     /// The rows of the round with index `k`; none if it is idle.
     fn steps(self, k: usize) -> Vec<Row> {
         let step = |p: Pid| {
-            let fields = changes(&self.run.states_before(k)[p.index()], &self.run.rounds[k].after[p.index()]);
-            let causes = self.causes_text(&self.causes[k].processes[p.index()]);
+            let mut fields = changes(&self.run.states_before(k)[p.index()], &self.run.rounds[k].after[p.index()]);
+            let step = &self.causes[k].processes[p.index()];
+            fields.extend(step.halts.then(|| "halts".into()));
+            let causes = self.causes_text(step);
             match (fields.is_empty(), causes.is_empty()) {
                 (true, true) => None,
                 (true, false) => Some((p, Text { causes, ..Text::of("no change") })),
