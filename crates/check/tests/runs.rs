@@ -73,7 +73,7 @@ fn causes_are_what_update_depends_on() {
         // The empty mailbox has the same result, but each of the two messages matters.
         ("p.done = mailbox.len() != 1;", &[0, 1], (&[0, 1], &[], None, false)),
         ("p.done = ctx.coin() && !mailbox.is_empty();", &[1, 2], (&[1], &[], Some(true), false)),
-        ("p.done = mailbox.pick(|_| true) == Some(&false);", &[0, 1], (&[0], &[], None, true)),
+        ("p.done = mailbox.pick(|_| true) == Some(&false);", &[0, 1], (&[0, 1], &[], None, true)),
     ];
     let inputs = "#[initial] pub fn inputs(s: &System<Self>) -> bool { s.forall(|i| s[i].x == (i.index() > 0)) }";
     for (update, heard, expected) in table {

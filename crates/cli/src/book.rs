@@ -17,6 +17,7 @@ chapters! {
     OneThirdRule = "../../../docs/book/src/one-third-rule.md";
     Check = "../../../docs/book/src/check.md";
     Counterexample = "../../../docs/book/src/counterexample.md";
+    Evidence = "../../../docs/book/src/evidence.md";
     Pictures = "../../../docs/book/src/pictures.md";
     Mutants = "../../../docs/book/src/mutants.md";
     Prove = "../../../docs/book/src/prove.md";

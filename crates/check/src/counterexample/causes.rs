@@ -22,8 +22,8 @@ pub struct RoundCauses {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Causes {
-    /// If the state changes: received messages that lead to the same state without the others. Each is needed among these, or in the whole
-    /// mailbox. If the state stays: the forged messages that keep it so.
+    /// If the state changes: received messages that lead to the same state without the others. Each is needed among these or in the whole
+    /// mailbox, or offers another choice. If the state stays: the forged messages that keep it so.
     pub messages: Vec<Message>,
     /// Messages that were sent to the process and not received, if the state would be another with one or all of them.
     pub lost: Vec<Message>,
@@ -74,6 +74,8 @@ impl Scene<'_> {
         let reaches = |messages: &Messages, at: &Moment<'_>| self.outcomes(messages, at).any(|state| state.as_ref() == Some(after));
         let suffices = |messages: &Messages| reaches(messages, &moment);
         let without = |messages: &Messages, q: Pid| messages.iter().filter(|(from, _)| *from != q).cloned().collect::<Vec<_>>();
+        let allows_another = |messages: &Messages| self.outcomes(messages, &moment).any(|state| state.as_ref() != Some(after));
+        let has_choice = allows_another(&heard);
         let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
 
         let mut needed = vec![];
@@ -91,10 +93,10 @@ impl Scene<'_> {
         if self.before[i] == *after {
             kept.retain(|(q, _)| is_forged(*q) && needed.contains(q));
         } else {
+            // The messages among which the process chose are kept.
+            let explains = |fewer: &Vec<(Pid, Datum)>| suffices(fewer) && (!has_choice || allows_another(fewer));
             // `update` need not be monotonic, so each removal may allow one that failed before.
-            while let Some(fewer) =
-                kept.iter().rev().filter(|(q, _)| !needed.contains(q)).map(|(q, _)| without(&kept, *q)).find(|fewer| suffices(fewer))
-            {
+            while let Some(fewer) = kept.iter().rev().filter(|(q, _)| !needed.contains(q)).map(|(q, _)| without(&kept, *q)).find(explains) {
                 kept = fewer;
             }
         }
@@ -115,7 +117,7 @@ impl Scene<'_> {
             lost: lost.into_iter().map(message).collect(),
             coin: self.round.coins[i].filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
             request: moment.request.filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() })).cloned(),
-            has_choice: self.outcomes(&heard, &moment).any(|state| state.as_ref() != Some(after)),
+            has_choice,
             halts: self.machine.halted(after) == Ok(true),
         })
     }
