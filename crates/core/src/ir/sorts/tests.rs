@@ -4,7 +4,7 @@
 use super::*;
 use crate::ir::sample::algorithm;
 use crate::ir::text::{parse_expr, parse_functions};
-use crate::ir::{Boundary, SpecText};
+use crate::ir::{Boundary, SpecKind, SpecText};
 
 /// The sort of an expression, as Rust would write it.
 fn sort_of(text: &str) -> Result<String, String> {
