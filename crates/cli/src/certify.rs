@@ -76,7 +76,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     if args.complete {
         coverage.iter().for_each(Coverage::print_objections);
     }
-    if !rejected.is_empty() {
+    if !rejected.is_empty() && !algorithms.is_empty() {
         println!("help: if the algorithm has changed, write the certificates again with `prove --certificates`");
     }
     let lacking = if missing.is_empty() { String::new() } else { format!("; conditions WITHOUT a certificate: {}", missing.len()) };
@@ -213,7 +213,7 @@ fn rejected(files: &BTreeMap<String, String>, algorithms: &[Demanded<'_>], progr
     let expected = |file: &String| {
         let name = file.split('.').next().unwrap_or_default();
         let algorithm = algorithms.iter().find(|algorithm| algorithm.entry.name == name);
-        let algorithm = algorithm.ok_or_else(|| format!("unknown algorithm `{name}`: name its source file after the folder"))?;
+        let algorithm = algorithm.ok_or_else(|| format!("unknown algorithm `{name}`: add its source, as in `certify FOLDER {name}.rs`"))?;
         let condition = algorithm.condition(file).ok_or_else(|| format!("the file name matches no condition of `{name}`"))?;
         Ok((&algorithm.lowering.problem.terms, condition))
     };

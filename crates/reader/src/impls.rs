@@ -11,7 +11,7 @@ use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::declarations::Declarations;
 use heardof_syntax::lower::builtins;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path, Signature, TraitItem, Type};
 
@@ -23,6 +23,23 @@ struct Called {
     on_concrete_types: BTreeSet<(String, usize)>,
     /// `Self::name(..)` in the methods of a problem.
     associated: BTreeSet<String>,
+}
+
+/// The types that a method is implemented for.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Receiver {
+    /// Only structs and enums of the user.
+    OwnValue,
+    /// Possibly built-in types.
+    Any,
+}
+
+impl Receiver {
+    /// Whether the tools could take a call of this method for another one. Most built-in methods do not apply to the user's types, so
+    /// a call of one on such a type is a type error.
+    fn is_confusable(self, sig: &Signature) -> bool {
+        self == Receiver::Any || builtins::method(&sig.ident.unraw().to_string()).is_none() || is_method_of_ord(sig)
+    }
 }
 
 /// Checks the ordinary Rust of all modules that were read.
@@ -40,18 +57,23 @@ pub fn check(world: &World<'_>) {
     }
     everything(world).filter(|id| world.is_users(id.0)).for_each(|id| macro_members(world, id));
     let modules: Vec<_> = (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
-    let mut implemented = BTreeSet::new();
+    let mut implemented: BTreeMap<String, Receiver> = BTreeMap::new();
     for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item))) {
         let is_blanket = item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
         if is_blanket || may_be_value(world, module, &item.self_ty) {
-            implemented.extend(item.trait_.as_ref().map(|(path, _)| trait_name(world, module, path).0));
+            if let Some((path, _)) = &item.trait_ {
+                let is_own_value = !is_blanket && item_of(world, module, &item.self_ty).is_some();
+                let receiver = if is_own_value { Receiver::OwnValue } else { Receiver::Any };
+                implemented.entry(trait_name(world, module, path).0).and_modify(|known| *known = receiver.max(*known)).or_insert(receiver);
+            }
             of_impl(world, module, item, &called);
         }
     }
     for (module, item) in modules.iter().flat_map(|(k, m)| m.items.plain.traits.iter().map(move |item| (*k, item))) {
-        for member in item.items.iter().filter(|_| implemented.contains(&item.ident.unraw().to_string())) {
+        let Some(receiver) = implemented.get(&item.ident.unraw().to_string()) else { continue };
+        for member in &item.items {
             match member {
-                TraitItem::Fn(f) if is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+                TraitItem::Fn(f) if receiver.is_confusable(&f.sig) && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
                 TraitItem::Macro(call) => world.unexpanded(module, &call.mac.path),
                 _ => {}
             }
@@ -154,9 +176,12 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             return world.report(module, path, "`Deref` for a value is outside the subset", help);
         }
     }
+    let is_blanket = item.generics.type_params().any(|parameter| parameter.ident.unraw() == last(&item.self_ty));
+    let receiver = if value.is_some() && !is_blanket { Receiver::OwnValue } else { Receiver::Any };
     for member in &item.items {
         match member {
             ImplItem::Fn(f) if value.is_some() && is_checked_by_type(&f.sig) => {}
+            ImplItem::Fn(f) if item.trait_.is_some() && !receiver.is_confusable(&f.sig) => {}
             ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
             ImplItem::Fn(f) if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) => hides(world, module, &f.sig),
             ImplItem::Macro(call) => world.unexpanded(module, &call.mac.path),
@@ -165,12 +190,10 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
     }
 }
 
-/// Whether a call in a text could reach this inherent function, and pass for something else. Most built-in methods do not apply to the
-/// user's types, so that a call of one on such a type is a type error.
+/// Whether a call in a text could reach this inherent function, and pass for something else.
 fn inherent_method_is_called(sig: &Signature, called: &Called) -> bool {
-    let name = sig.ident.unraw().to_string();
-    let applies_to_any_value = builtins::method(&name).is_none() || is_method_of_ord(sig);
-    called.associated.contains(&name) || applies_to_any_value && is_among(sig, &called.on_concrete_types)
+    called.associated.contains(&sig.ident.unraw().to_string())
+        || Receiver::OwnValue.is_confusable(sig) && is_among(sig, &called.on_concrete_types)
 }
 
 /// Whether the function is named like a method that Rust's `Ord` gives to every ordered type.

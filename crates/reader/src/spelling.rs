@@ -150,6 +150,7 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
         }
         Constructor::Variant(of, _) | Constructor::Struct(of) => match declaration(world, module, path, meaning) {
             Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Type(_)) && name_of(world, id) == *of => true,
+            Some(Found::Variant(id, _)) if matches!(meaning, Constructor::Struct(_)) => return imported_variant(world, module, path, id),
             None => return world.missing(module, path, of, &[]),
             Some(_) => false,
         },
@@ -158,6 +159,11 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
     if !is_right {
         world.report(module, path, format!("`{name}` is not what its spelling says here"), RENAMED);
     }
+}
+
+fn imported_variant(world: &World<'_>, module: usize, path: &Path, of: Id) {
+    let help = format!("write the name of the enum before the variant: `{}::{}`", name_of(world, of), last_name(path));
+    world.report(module, path, "an imported variant is outside the subset", help);
 }
 
 /// The struct or the enum of a constructor.

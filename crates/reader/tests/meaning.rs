@@ -157,6 +157,8 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "let W {} = &p.w;", "W {}", "leaves out fields"),
     ("", "let k = Progress::Nothing;", "Progress::Nothing", "has no variant"),
     ("", "let x\u{c5} = false; let x\u{212b} = true; p.bad = x\u{c5};", "x\u{212b}", "U+212B"),
+    ("use K::*;", "p.bad = match p.k { High {} => true, _ => false };", "High {}", "an imported variant"),
+    ("trait Size { fn len(&self) -> usize { 0 } } impl Size for W {}", "p.bad = p.w.len() > 0;", "len() >", "len"),
     // Aliases.
     ("type T = (T, u8);", "let k: T = 1;", "T = 1", "contains itself"),
     ("type T = u128;", "let k: T = 1;", "T = 1", "`u128` is not a number type"),
@@ -287,6 +289,7 @@ fn what_has_no_effect_is_accepted() {
         "impl Iterator for W { type Item = (); fn next(&mut self) -> Option<()> { None } }",
         "impl std::fmt::Display for W { fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result { write!(f, \"w\") } }",
         "struct Disk; trait Size { fn len(&self) -> usize; } impl Size for Disk { fn len(&self) -> usize { 0 } }",
+        "trait Size { fn len(&self) -> usize; } impl Size for P { fn len(&self) -> usize { 0 } }",
         "impl PartialEq<bool> for W { fn eq(&self, other: &bool) -> bool { self.a == *other } }",
         "#[cfg_attr(feature = \"serde\", derive(serde::Serialize))] struct X { #[cfg(unix)] a: u8 }",
         "thread_local!(static X: u8 = 0); #[tokio::main] async fn main() { println!(); }",
