@@ -16,6 +16,7 @@ use crate::limits::{Cause, Incomplete, Signals};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::requirement::{Assessment, Coverage, Reason, is_liveness};
 use crate::run::{LeftOut, Monitor, Progress, Violation, facts};
+use crate::scope::Scope;
 use crate::text::Facts;
 use heardof_core::Datum;
 use heardof_core::datum::Bounds;
@@ -55,14 +56,17 @@ pub struct InductionReport {
     pub notes: Vec<String>,
 }
 
-/// Looks at every state within the bounds; `phases` defaults to 3 here (phases 0, 1 and 2).
+/// Looks at every state within the bounds; `phases` defaults to 3 here (phases 0, 1 and 2). A report without violations may leave
+/// functions undecided, which its notes name.
 pub fn induction(
     machine: &dyn Machine,
     options: &Options,
     progress: &(dyn Fn(usize, usize) + Sync),
 ) -> Result<InductionReport, CheckError> {
     let progress = |news: Progress| progress(news.done, news.total);
-    assess_induction(machine, options, Monitor::default().on_progress(&progress))?.into_report()
+    let mut assessment = assess_induction(machine, options, Monitor::default().on_progress(&progress))?;
+    assessment.report.notes.extend(assessment.undecided());
+    assessment.into_report()
 }
 
 /// As [`induction`], with a result for each marked function. If a size exceeds a limit, the result is partial: see
@@ -126,7 +130,9 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property == name);
     let requirements =
         coverage.requirements(a, violated, |kind| (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction));
-    Ok(Assessment { report, requirements, incomplete })
+    let phases = options.phases.filter(|_| facts.uses_round);
+    let scope = report.figures.iter().map(|f| Scope { n: f.n, values: options.values.count(f.n), phases, all_parameters: true }).collect();
+    Ok(Assessment { report, requirements, incomplete, scope })
 }
 
 /// The results of the tasks that were finished, and the error that ended the others.

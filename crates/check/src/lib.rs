@@ -1,7 +1,8 @@
 //! Explicit-state checking of Heard-Of algorithms for small n.
 //!
 //! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to check, and what is refused
-//! * [`requirement`]: the result for each marked function; [`limits`]: time, memory and the size of enumerations
+//! * [`search()`]: a check that chooses its own bounds; `walk`: its random walks; `work`: its budget
+//! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result; [`limits`]: time, memory and the size of enumerations
 //! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its processes
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
@@ -11,7 +12,7 @@
 //! * [`counterexample`]: runs that a person can follow and a machine can replay
 //! * [`mutants`]: mutations of an algorithm, and the matrix of what kills them
 //!
-//! A check covers only the sizes that it reports: it is not a proof.
+//! A check covers only the bounds that it reports: it is not a proof.
 
 pub mod coordinators;
 pub mod counterexample;
@@ -38,10 +39,13 @@ mod predicate;
 mod quorums;
 pub mod requirement;
 pub mod run;
+pub mod scope;
 pub mod sift;
 mod step;
 mod text;
 mod waiting;
+mod walk;
+mod work;
 
 pub use counterexample::{Counterexample, Round};
 pub use ending::runs_end;
@@ -49,6 +53,7 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
+pub use run::search::{Search, Searched, search};
 pub use run::{
     Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until, least_room, least_room_monitored,
 };

@@ -7,6 +7,7 @@
 //! refused before the first vector exists.
 
 use crate::error::CheckError;
+use crate::work::{Meter, POLL};
 use heardof_core::datum::{Bounds, EnumerationError};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Sort};
@@ -71,12 +72,14 @@ pub(crate) struct Signals<'a> {
     pub(crate) interrupt: Option<&'a Interrupt>,
     /// The deadline of sizes that may be left out.
     pub(crate) late: Option<&'a AtomicBool>,
+    /// The work that a search allows. Every poll counts as work, so a loop must poll about once per step of constant cost.
+    pub(crate) meter: Option<&'a Meter>,
 }
 
 impl Signals<'_> {
     #[inline]
     pub(crate) fn limit(self) -> Option<Limit> {
-        let late = self.late.is_some_and(|late| late.load(Ordering::Relaxed));
+        let late = self.late.is_some_and(|late| late.load(Ordering::Relaxed)) || self.meter.is_some_and(|meter| meter.spend(POLL));
         self.interrupt.and_then(Interrupt::raised).or(late.then_some(Limit::Time))
     }
     #[inline]
@@ -95,7 +98,7 @@ impl Signals<'_> {
 pub enum Cause {
     /// An [`Interrupt`] was raised.
     Limit(Limit),
-    /// The size needs more successors than [`Options::limit_asked`](crate::Options::limit_asked).
+    /// The size needs more successors than [`Options::limit_asked`](crate::Options::limit_asked), or more than the budget of a search.
     Budget,
     /// An enumeration is too large: a [`CheckError::TooLarge`].
     TooLarge(CheckError),
@@ -115,7 +118,7 @@ impl fmt::Display for Incomplete {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.cause {
             Cause::Limit(limit) => write!(f, "the {limit} was reached at n = {}", self.n),
-            Cause::Budget => write!(f, "the limit on successors was reached at n = {}", self.n),
+            Cause::Budget => write!(f, "the budget was spent at n = {}", self.n),
             Cause::TooLarge(error) => error.fmt(f),
         }
     }

@@ -139,6 +139,10 @@ impl Options {
             _ => Ok(()),
         }
     }
+    /// The ranges of enumerated values.
+    pub(crate) fn bounds(&self, n: usize, phases: usize) -> Bounds {
+        Bounds { n, values: self.values.count(n), phases, nat: n }
+    }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
         self.phases.unwrap_or(if a.rounds.len() == 1 { n + 1 } else { 2 })
@@ -164,7 +168,7 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
             return Err(CheckError::UnknownParameter { name: name.clone(), known });
         }
     }
-    let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
+    let bounds = options.bounds(n, phases);
     let mut all = parameter_values(given, &bounds, &options.parameters)?;
     all.iter_mut().filter(|_| schedule::is_scheduled(a)).for_each(|d| *d = schedule::with_schedule(d, &[]));
     let mut kept = vec![];

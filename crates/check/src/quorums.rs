@@ -8,6 +8,7 @@
 
 use crate::options::MAX_N;
 use heardof_core::ir::{Algorithm, Op};
+use heardof_core::machine::Interpreted;
 use heardof_core::typed::{Builtin, ContextOp, Expr, HeardOfOp, Node, SystemOp, Typed};
 
 /// `x > n · part / whole`, or `>=` if not `strict`; or the opposite of one of these.
@@ -28,11 +29,25 @@ impl Threshold {
 
 /// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None` without thresholds.
 pub fn tightest(a: &Algorithm) -> Option<usize> {
+    let all = thresholds(&Typed::new(a).ok()?);
+    (2..=MAX_N).find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
+}
+
+/// The sizes of sets of `n` processes that just reach a threshold of the text, twice each, and that just miss it. A majority and all
+/// processes but one always count as thresholds.
+pub(crate) fn boundaries(text: &Interpreted, n: usize) -> Vec<usize> {
+    let written = text.program().map_or(vec![], |program| thresholds(program.typed()));
+    let least = |t: &Threshold| if t.strict { t.part * n as u64 / t.whole + 1 } else { (t.part * n as u64).div_ceil(t.whole) } as usize;
+    let quorums = crate::step::distinct(written.iter().map(least).chain([n / 2 + 1, n.max(2) - 1]).collect());
+    quorums.into_iter().flat_map(|quorum| [quorum, quorum, quorum - 1]).collect()
+}
+
+fn thresholds(typed: &Typed) -> Vec<Threshold> {
     let mut all = vec![];
-    for body in Typed::new(a).ok()?.all_functions().filter_map(|f| f.body.as_ref().ok()) {
+    for body in typed.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| all.extend(threshold(e)));
     }
-    (2..=MAX_N).find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))
+    all
 }
 
 fn threshold(e: &Expr) -> Option<Threshold> {

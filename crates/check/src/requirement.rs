@@ -8,6 +8,7 @@
 use crate::counterexample::Counterexample;
 use crate::limits::Incomplete;
 use crate::options::CheckError;
+use crate::scope::Scope;
 use heardof_core::ir::{Algorithm, SpecKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -22,6 +23,8 @@ pub struct Assessment<R> {
     pub requirements: Vec<Requirement>,
     /// The first requested size that was not finished.
     pub incomplete: Option<Incomplete>,
+    /// The bounds within which the check was exhaustive, by size.
+    pub scope: Vec<Scope>,
 }
 
 impl<R> Assessment<R> {
@@ -34,6 +37,15 @@ impl<R> Assessment<R> {
         };
         self.requirements.iter().any(|requirement| matches!(requirement.status, Status::Holds | Status::Reached))
             && self.requirements.iter().all(acceptable)
+    }
+
+    /// One note for each function that is unknown or not covered, unless it was skipped on request.
+    pub(crate) fn undecided(&self) -> Vec<String> {
+        let note = |requirement: &Requirement| {
+            let reason = requirement.status.reason().filter(|reason| !reason.is_requested())?;
+            Some(format!("{}: {} ({reason})", requirement.status.word(), requirement.name))
+        };
+        self.requirements.iter().filter_map(note).collect()
     }
 
     /// The report alone, for callers that expect an error if a requested size is too large.

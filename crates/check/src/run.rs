@@ -6,6 +6,7 @@ pub(crate) mod cases;
 mod glance;
 mod lasso;
 mod period;
+pub mod search;
 mod shown;
 mod sighting;
 mod termination;
@@ -19,7 +20,9 @@ use crate::limits::{Cause, Incomplete, Interrupt, Limit, MAX_SUCCESSORS, Signals
 use crate::live::Phases;
 use crate::options::{CheckError, Options};
 use crate::predicate::{Rule, Unsupported, of_round};
+use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, is_liveness};
+use crate::scope::Scope;
 use crate::text::Facts;
 use assemble::assemble;
 use batch::{Batch, Outcome};
@@ -84,7 +87,9 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether nothing is violated. A requirement may still be unknown or not covered: the notes name it, and [`assess`] returns it.
+    /// Whether no violation was found. That is not the verdict: it is also true if termination or another function is unknown or not
+    /// covered, or if no size was finished. [`check`] names such functions in the notes. For the verdict of the command line, call
+    /// [`assess`] or [`search()`](crate::search()), and then [`Assessment::holds`].
     pub fn holds(&self) -> bool {
         self.violations.is_empty()
     }
@@ -206,12 +211,9 @@ pub fn check_reporting(
     on_violation: &dyn Fn(&Violation),
     late: &AtomicBool,
 ) -> Result<Report, CheckError> {
-    let monitor = Monitor { progress, on_violation, signals: Signals { interrupt: None, late: Some(late) } };
+    let monitor = Monitor { progress, on_violation, signals: Signals { late: Some(late), ..Signals::default() } };
     let mut assessment = assess(machine, options, monitor)?;
-    for requirement in &assessment.requirements {
-        let reason = requirement.status.reason().filter(|reason| !reason.is_requested());
-        assessment.report.notes.extend(reason.map(|reason| format!("{}: {} ({reason})", requirement.status.word(), requirement.name)));
-    }
+    assessment.report.notes.extend(assessment.undecided());
     assessment.into_report()
 }
 
@@ -227,22 +229,30 @@ pub fn assess(machine: &dyn Machine, options: &Options, monitor: Monitor<'_>) ->
     options.validate()?;
     let a = machine.algorithm();
     let (facts, text) = (facts(a, options), Interpreted::new(a.clone()));
-    let relating = phases(&text)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
-    let signals = Signals { late: None, ..monitor.signals };
-    let batch = Batch { machine, text: &text, facts: &facts, options, budget: None, signals, depth: None, unfoldable: false };
+    let batch = Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
     let mut sweep = Sweep::default();
-    sweep.run(batch, monitor, options.sizes(machine, &facts, relating)?)?;
+    sweep.run(batch, monitor, default_sizes(batch)?)?;
     let largest = sweep.rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
-    sweep.ended_early = options.hurry && !sweep.violations.is_empty();
-    if sweep.violations.is_empty()
-        && options.n.is_none()
-        && sweep.incomplete.is_none()
-        && let Some((n, found)) = glance(batch, largest)
-    {
-        sweep.violations.extend(found);
-        sweep.notes.push(format!("n = {n} was also explored for a few rounds: the algorithm's thresholds are tightest at this size"));
+    let cut_short = sweep.violations.iter().map(|violation| violation.run.n).max().filter(|_| options.hurry);
+    sweep.ended_early = cut_short.is_some();
+    if sweep.violations.is_empty() && options.n.is_none() && sweep.incomplete.is_none() {
+        let tight = "the algorithm's thresholds are tightest at this size";
+        if let Some((n, found)) = glance(batch, largest) {
+            sweep.violations.extend(found);
+            sweep.notes.push(format!("n = {n} was also explored for a few rounds: {tight}"));
+        } else if let Some((n, limit)) = tightest(a).filter(|n| *n > largest).zip(batch.signals.limit()) {
+            sweep.notes.push(format!("n = {n} was not explored, because the {limit} was reached: {tight}"));
+        }
     }
-    Ok(assessment(batch, sweep))
+    let mut assessment = assessment(batch, sweep);
+    assessment.scope.retain(|scope| Some(scope.n) != cut_short);
+    Ok(assessment)
+}
+
+/// The sizes that the options name, or else those that a check takes by default.
+fn default_sizes(Batch { machine, text, facts, options, .. }: Batch<'_>) -> Result<std::ops::RangeInclusive<usize>, CheckError> {
+    let relating = phases(text)?.any.iter().any(|r| !r.rule.is_local()) || facts.uses_kernel;
+    options.sizes(machine, facts, relating)
 }
 
 /// The report and the result for each marked function.
@@ -269,7 +279,13 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let violated = |name: &str| report.violations.iter().any(|violation| violation.property.split(", ").any(|blamed| blamed == name));
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
-    Assessment { report, requirements, incomplete }
+    let scope = report.figures.chunk_by(|one, next| one.n == next.n).map(|rows| {
+        let Figures { n, rounds, .. } = rows[0];
+        let all_parameters = left_out.iter().all(|row| row.n != n) && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
+        Scope { n, values: options.values.count(n), phases: rounds.map(|rounds| rounds / a.rounds.len()), all_parameters }
+    });
+    let scope = scope.collect();
+    Assessment { report, requirements, incomplete, scope }
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of the text leave least room; and that size.
@@ -284,7 +300,7 @@ pub fn least_room_monitored(machine: &dyn Machine, looked_at: usize, monitor: Mo
     }
     let (a, options) = (machine.algorithm(), &Options::default());
     let (facts, text) = (&facts(a, options), &Interpreted::new(a.clone()));
-    glance(Batch { machine, text, facts, options, budget: None, signals: monitor.signals, depth: None, unfoldable: false }, looked_at)
+    glance(Batch::new(machine, text, facts, options, monitor.signals), looked_at)
 }
 
 /// The results of the sizes so far, from the smallest upwards.
@@ -397,7 +413,7 @@ impl Sweep {
             Err(error @ CheckError::TooLarge { .. }) => return Ok(Some(Cause::TooLarge(error))),
             other => other?,
         };
-        let unfoldable = self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
+        let unfoldable = batch.unfoldable || self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
         let (mut row, result) = Batch { budget: budget.as_ref(), signals, unfoldable, ..batch }.run(&cases, monitor.progress);
         self.violations = smallest_of_each(self.violations.drain(..).chain(row.violations.drain(..)).collect());
         match (result, signals.limit()) {

@@ -103,10 +103,11 @@ pub struct Explain {
 /// `check`
 #[derive(Arguments, Debug)]
 #[command(
-    after_help = "Examples:\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
+    after_help = "Examples:\n  heardof check raft.rs\n  heardof check raft.rs -n 3 --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 --phases 2 --param shortcut=false\n  \
     heardof check ben_or --induction -n 2..4\n  heardof check ben_or_two_votes --html run.html\n\n\
-    A check covers only the sizes that it reports: it is not a proof.\n\n\
-    Exit codes: 0 holds for these n; 1 violated, and the violation is shown; 2 usage or environment; \
+    Without -n and --phases, check searches for about 20 seconds: it deepens phases and sizes, and takes random walks beyond them. \
+    A check covers only the bounds that its last line states: it is not a proof.\n\n\
+    Exit codes: 0 holds within these bounds; 1 violated, and the violation is shown; 2 usage or environment; \
     3 a requirement is unknown or not covered, or a limit was reached"
 )]
 pub struct Check {
@@ -118,14 +119,14 @@ pub struct Check {
     pub all: bool,
     /// Numbers of processes, `4` or `1..5`, both ends included
     /// [default: 1..5, or 1..4 if a predicate relates processes to each other; extended to the first n that admits a value fault or
-    /// Byzantine fault; sizes that take too long are skipped and reported]
+    /// Byzantine fault; a search adds sizes up to 7; sizes that take too long are skipped and reported]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
     pub n: Option<RangeInclusive<usize>>,
     /// How many values an input can have: a number, or `n` for as many as there are processes
     #[arg(long, value_parser = parse::values, default_value = "2", value_name = "NUMBER|n")]
     pub values: Values,
     /// How many phases to explore if the algorithm depends on the phase number; otherwise all phases are explored
-    /// [default: 2; n + 1 where a phase is one round; 3 with --induction]
+    /// [default: as many as the search reaches; with -n or --all 2, or n + 1 where a phase is one round; 3 with --induction]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub phases: Option<usize>,
     /// Fixes a parameter, such as `--param f=1`; otherwise every value that the constraint admits is tried
@@ -143,7 +144,8 @@ pub struct Check {
     /// Interprets the algorithm instead of running the compiled functions: slower, with the same verdict
     #[arg(long)]
     pub interpret: bool,
-    /// Time for each algorithm; the sizes that were finished by then are reported [default: 60s; no limit with -n]
+    /// Time for each algorithm. Without --phases and --all, it is spent on a search, also with -n; what was finished by then is reported
+    /// [default: a search of about 20s; 60s with --all or --phases; no limit with -n]
     #[arg(long, visible_alias = "timeout", value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
     /// Memory of the process, such as `500MB` or `8GB`; the sizes that were finished within it are reported

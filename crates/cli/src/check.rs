@@ -1,6 +1,8 @@
 //! `check`: figures as a table, violations as runs that a person can follow.
 
+pub(crate) mod bounds;
 mod requirements;
+mod search;
 pub(crate) mod watchdog;
 
 use crate::args;
@@ -11,8 +13,12 @@ use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
+use heardof_check::limits::Cause;
 use heardof_check::options::parameter_values;
-use heardof_check::{Assessment, CheckError, Monitor, Options, Report, Values, Violation, assess, assess_induction};
+use heardof_check::run::search::{Origin, add_complete_part};
+use heardof_check::{
+    Assessment, CheckError, Limit, Monitor, Options, Progress, Report, Searched, Values, Violation, assess, assess_induction,
+};
 use heardof_core::ir::explain::{Place, explain_expr};
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Machine, Subject};
@@ -22,7 +28,7 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
 use watchdog::Limits;
 
-/// The time for one algorithm if neither `-n` nor `--time-limit` is given.
+/// The time for one algorithm if neither `-n` nor `--time-limit` is given, and the check is not a search.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// The most worker threads. The operating system refuses to start an arbitrary number.
@@ -131,15 +137,28 @@ fn showing<T>(show: &(dyn Fn(&Violation) + Sync), work: &dyn Fn(&Sender<Violatio
     })
 }
 
-/// The command that shows the same again.
-fn command(name: &str, args: &args::Check, n: usize) -> String {
-    let mut words = vec![format!("{} check {name} -n {n}", program())];
+/// The command that shows a violation with `n` processes again.
+fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
+    let mut words = vec![format!("{} check {name}", program())];
+    let phases = if let Origin::Bounds { phases } = origin {
+        words.push(format!("-n {n}"));
+        phases
+    } else {
+        // The same search finds the same violation.
+        let sizes = |n: &std::ops::RangeInclusive<usize>| {
+            if n.start() == n.end() { format!("-n {}", n.end()) } else { format!("-n {}..{}", n.start(), n.end()) }
+        };
+        let time =
+            |limit: Duration| if limit.subsec_millis() == 0 { format!("{}s", limit.as_secs()) } else { format!("{}ms", limit.as_millis()) };
+        words.extend(args.n.iter().map(sizes).chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))));
+        None
+    };
     match args.values {
         args::Values::Fixed(2) => {}
         args::Values::Fixed(k) => words.push(format!("--values {k}")),
         args::Values::N => words.push("--values n".into()),
     }
-    words.extend(args.phases.map(|p| format!("--phases {p}")));
+    words.extend(phases.map(|p| format!("--phases {p}")));
     words.extend(args.parameters.iter().map(|p| format!("--param {p}")));
     words.extend(
         [
@@ -155,7 +174,15 @@ fn command(name: &str, args: &args::Check, n: usize) -> String {
     words.join(" ")
 }
 
-pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure> {
+/// What a check does if its arguments give no bounds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Unbounded {
+    Search,
+    /// It takes the default sizes and phases, which is quick.
+    Defaults,
+}
+
+pub fn check(registry: &Registry, args: &args::Check, unbounded: Unbounded) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> = if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
     if registry.wraps() && !args.interpret {
@@ -174,7 +201,8 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
         }
         let scheduled = crate::derived::scheduled(entry)?;
         let entry = scheduled.as_ref().unwrap_or(entry);
-        let (one, figures) = if args.induction { check_induction(entry, args, &mut page)? } else { check_one(entry, args, &mut page)? };
+        let (one, figures) =
+            if args.induction { check_induction(entry, args, &mut page)? } else { check_one(entry, args, unbounded, &mut page)? };
         verdict = verdict.and(one);
         results.push(figures);
     }
@@ -185,50 +213,77 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
     Ok(verdict)
 }
 
-fn check_one(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verdict, Value), Failure> {
+fn progress_text(name: &str, Progress { n, done, total }: Progress) -> String {
+    format!("{name}: n = {n}, {done} of {total} initial configurations")
+}
+
+/// A check within given or default bounds. Returns the violations that `show` has shown as well.
+fn within_bounds(
+    machine: &dyn Machine,
+    options: &Options,
+    limits: Limits,
+    progress: &(dyn Fn(Progress) + Sync),
+    show: &(dyn Fn(&Violation) + Sync),
+) -> Result<(Assessment<Report>, Vec<Violation>), CheckError> {
+    let (monitor, start) = (Monitor::default().on_progress(progress), now());
+    let (result, shown, waiting) = showing(show, &|found| {
+        // The receiver lasts as long as the check.
+        let send = |violation: &Violation| _ = found.send(violation.clone());
+        limits.enforce(|interrupt| assess(machine, options, monitor.on_violation(&send).interrupted_by(interrupt)))
+    });
+    // What smaller sizes have shown is true despite an error.
+    let mut assessment = result.inspect_err(|_| waiting.iter().for_each(show))?;
+    if assessment.incomplete.as_ref().is_some_and(|stopped| stopped.cause == Cause::Limit(Limit::Memory)) {
+        let limits = Limits { time: limits.time.map(|time| time.saturating_sub(start.elapsed())), ..limits.reusing_memory() };
+        limits.enforce(|interrupt| add_complete_part(machine, options, &mut assessment, monitor.interrupted_by(interrupt)))?;
+    }
+    Ok((assessment, shown))
+}
+
+fn check_one(entry: &Entry, args: &args::Check, unbounded: Unbounded, page: &mut Page) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
-    let bar = spinner(args.json);
-    let news = |p: heardof_check::Progress| {
-        bar.set_message(format!("{}: n = {}, {} of {} initial configurations", entry.name, p.n, p.done, p.total))
-    };
-    let printer = Printer::new(entry, args);
-    let print = |v: &Violation| printer.violation(v, &command(entry.argument(), args, v.run.n));
+    let (bar, printer) = (spinner(args.json), Printer::new(entry, args));
+    let given = Origin::Bounds { phases: args.phases };
     let show = |v: &Violation| {
         if !args.json {
-            bar.suspend(|| print(v))
+            bar.suspend(|| printer.violation(v, &command(entry.argument(), args, v.run.n, given)))
         }
     };
     let (start, cpu) = (now(), cpu_seconds());
     let recorder = Recorder::new(entry, args.interpret)?;
     let machine = recorder.machine();
-    let (report, shown, waiting) = showing(&show, &|found| {
-        // The receiver lasts as long as the check.
-        let send = |violation: &Violation| _ = found.send(violation.clone());
-        limits(args).enforce(|interrupt| {
-            assess(machine, &options, Monitor::default().on_progress(&news).on_violation(&send).interrupted_by(interrupt))
-        })
-    });
+    let result = if search::is_requested(args) && (unbounded == Unbounded::Search || args.time_limit.is_some()) {
+        search::run(&entry.name, machine, &options, args, &bar).map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
+    } else {
+        let progress = |news| bar.set_message(progress_text(&entry.name, news));
+        within_bounds(machine, &options, limits(args), &progress, &show).map(|(assessment, shown)| (assessment, shown, None))
+    };
     bar.finish_and_clear();
-    if report.is_err() {
-        // What smaller sizes have shown is true all the same.
-        waiting.iter().for_each(show);
-    }
-    let assessment = report.map_err(|e| refused(entry, args, e))?;
+    let (assessment, shown, searched): (_, _, Option<Searched>) = result.map_err(|e| refused(entry, args, e))?;
     let report = &assessment.report;
     let (seconds, cpu) = (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
     let verdict = requirements::verdict(&assessment, &report.violations);
+    let summary = bounds::summary(verdict, &assessment, searched.as_ref());
+    let origin = searched.as_ref().map_or(given, |searched| searched.origin);
+    let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
     if !args.json {
-        print_report(entry, args, &assessment, (&printer, &recorder), &shown, seconds, cpu);
+        print_figures(entry, report);
+        report.violations.iter().filter(|v| !shown.contains(v)).for_each(|v| printer.violation(v, &reproduce(v)));
+        printer.witnesses(&assessment.requirements);
+        print!("{}{}", recorder.text(&assessment), requirements::text(&assessment));
+        // A search spends much of its time on work that the table does not show.
+        let rate = cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));
+        println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements::text(&assessment);
-        draw(page, entry, machine, args, &report.violations, (verdict, &summary(verdict, report)), &figures)?;
+        draw(page, machine, &reproduce, &report.violations, (verdict, &summary), &figures)?;
     }
-    let violations: Vec<Value> =
-        report.violations.iter().map(|v| violation_json(entry, v, &command(entry.argument(), args, v.run.n))).collect();
+    let violations: Vec<Value> = report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
     requirements::add_json(&mut result, entry, &assessment);
     result["branches"] = recorder.json(&assessment);
+    result["search"] = json!(searched.as_ref().map(search::to_json));
     Ok((verdict, result))
 }
 
@@ -253,9 +308,8 @@ fn report_json(entry: &Entry, report: &Report, verdict: Verdict, seconds: f64, c
 /// What is found, drawn: every violation, or else that there is none, with the figures.
 fn draw(
     page: &mut Page,
-    entry: &Entry,
     machine: &dyn Machine,
-    args: &args::Check,
+    reproduce: &dyn Fn(&Violation) -> String,
     violations: &[Violation],
     (verdict, summary): (Verdict, &str),
     figures: &str,
@@ -270,7 +324,7 @@ fn draw(
             verdict: v.explanation.clone(),
             holds: false,
             remarks: meant(a, v).into_iter().collect(),
-            reproduce: command(entry.argument(), args, v.run.n),
+            reproduce: reproduce(v),
             run,
         });
     }
@@ -278,19 +332,6 @@ fn draw(
         page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);
     }
     Ok(())
-}
-
-/// `holds, checked for n = 1..5`
-fn summary(verdict: Verdict, report: &Report) -> String {
-    let said = match verdict {
-        Verdict::Holds => "holds",
-        Verdict::Violated => "VIOLATED",
-        Verdict::Undecided => "UNDECIDED",
-    };
-    match (report.figures.first(), report.figures.last()) {
-        (Some(first), Some(last)) => format!("{said}, checked for n = {}..{}", first.n, last.n),
-        _ => format!("{said}, no size was finished"),
-    }
 }
 
 fn figures_text(report: &Report) -> String {
@@ -305,49 +346,32 @@ fn figures_text(report: &Report) -> String {
     table(&rows)
 }
 
-/// The report, without the runs that were `shown` before.
-fn print_report(
-    entry: &Entry,
-    args: &args::Check,
-    assessment: &Assessment<Report>,
-    (printer, recorder): (&Printer<'_>, &Recorder<'_>),
-    shown: &[Violation],
-    seconds: f64,
-    cpu: Option<f64>,
-) {
-    let report = &assessment.report;
+fn print_figures(entry: &Entry, report: &Report) {
     println!("{}", entry.heading());
     if !report.figures.is_empty() {
         print!("{}", figures_text(report));
     }
     report.notes.iter().for_each(|note| println!("note: {note}"));
+}
+
+fn rate_text(report: &Report, cpu: f64) -> String {
     let successors: u128 = report.figures.iter().fold(0, |sum, f| sum.saturating_add(f.successors));
-    let rate = cpu.filter(|c| *c > 0.0).map(|c| format!(", {} successors per second and core", grouped((successors as f64 / c) as u128)));
-    for violation in report.violations.iter().filter(|violation| !shown.contains(violation)) {
-        printer.violation(violation, &command(entry.argument(), args, violation.run.n));
-    }
-    printer.witnesses(&assessment.requirements);
-    print!("{}{}", recorder.text(assessment), requirements::text(assessment));
-    let summary = summary(requirements::verdict(assessment, &report.violations), report);
-    println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
+    format!(", {} successors per second and core", grouped((successors as f64 / cpu) as u128))
 }
 
 fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let bar = spinner(args.json);
     let start = now();
-    let progress = |p: heardof_check::Progress| bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total));
+    let progress = |p: Progress| bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total));
     let monitor = Monitor::default().on_progress(&progress);
     let assessment = limits(args).enforce(|interrupt| assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt)));
     bar.finish_and_clear();
     let assessment = assessment.map_err(|e| refused(entry, args, e))?;
     let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
     let verdict = requirements::verdict(&assessment, &report.violations);
-    let summary = match verdict {
-        Verdict::Holds => "inductive within these bounds",
-        Verdict::Violated => "NOT INDUCTIVE",
-        Verdict::Undecided => "UNDECIDED",
-    };
+    let summary = bounds::induction_summary(verdict, &assessment);
+    let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, Origin::Bounds { phases: args.phases });
     let figures: Vec<Value> = report
         .figures
         .iter()
@@ -360,11 +384,10 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
     if args.pictures.any() {
         draw(
             page,
-            entry,
             &*entry.machine,
-            args,
+            &reproduce,
             &report.violations,
-            (verdict, summary),
+            (verdict, &summary),
             &(table(&rows) + &requirements::text(&assessment)),
         )?;
     }
@@ -374,13 +397,12 @@ fn check_induction(entry: &Entry, args: &args::Check, page: &mut Page) -> Result
         report.notes.iter().for_each(|note| println!("note: {note}"));
         let printer = Printer::new(entry, args);
         for violation in &report.violations {
-            printer.violation(violation, &command(entry.argument(), args, violation.run.n));
+            printer.violation(violation, &reproduce(violation));
         }
         printer.witnesses(&assessment.requirements);
         println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
     }
-    let violations: Vec<Value> =
-        report.violations.iter().map(|v| violation_json(entry, v, &command(entry.argument(), args, v.run.n))).collect();
+    let violations: Vec<Value> = report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = json!({
         "algorithm": entry.name, "verdict": verdict.word(), "seconds": seconds, "figures": figures, "violations": violations, "notes": report.notes,
     });

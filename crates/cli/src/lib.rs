@@ -149,7 +149,7 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
     match command {
         args::Command::List(a) => list::list(registry, &a),
         args::Command::Explain(a) => list::explain(registry, &a),
-        args::Command::Check(a) => check::check(registry, &a),
+        args::Command::Check(a) => check::check(registry, &a, check::Unbounded::Search),
         args::Command::Prove(a) => prove::prove(registry, &a),
         args::Command::Certify(a) => certify::certify(registry, &a),
         args::Command::Solve(a) => solve::solve(&a),

@@ -8,7 +8,9 @@ use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use crate::show::{program, table};
 use heardof_check::limits::Cause;
-use heardof_check::{Interrupt, Monitor, Options, Violation, assess, least_room_monitored};
+use heardof_check::run::search::Origin;
+use heardof_check::scope::{Scope, describe};
+use heardof_check::{Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search};
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
@@ -37,8 +39,10 @@ pub struct Refuted {
 struct Runs {
     /// Up to how many processes.
     upto: usize,
-    /// A larger size at which something was found.
-    beyond: Option<usize>,
+    /// The bounds within which it was exhaustive.
+    scope: Vec<Scope>,
+    /// What found the violations, if they are beyond these bounds.
+    beyond: Option<Origin>,
     /// The kind, the name and the smallest n of what is violated.
     violated: Vec<(&'static str, String, usize)>,
     /// Why it did not look, or not further.
@@ -96,14 +100,16 @@ const MOST: u64 = 1_000_000;
 const MOST_STATES: u64 = 200_000;
 /// The most processes.
 const MOST_PROCESSES: usize = 7;
+/// The budget for a search beyond the default phases.
+const SEARCH_BUDGET: Duration = Duration::from_millis(500);
 
-/// Runs with more and more processes.
+/// Runs with more and more processes, then with more phases.
 fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Interrupt) -> Runs {
     let (mut runs, monitor) = (Runs::default(), Monitor::default().interrupted_by(interrupt));
     for n in 1..=MOST_PROCESSES {
         let options = Options { n: Some(n..=n), liveness, limit_states: MOST_STATES, limit_asked: Some(MOST), ..Options::default() };
-        let (report, incomplete) = match assess(machine, &options, monitor) {
-            Ok(assessment) => (assessment.report, assessment.incomplete),
+        let (report, incomplete, scope) = match assess(machine, &options, monitor) {
+            Ok(assessment) => (assessment.report, assessment.incomplete, assessment.scope),
             // With so few processes the specification demands nothing.
             Err(heardof_check::CheckError::NoParameters { .. }) => continue,
             Err(error) => {
@@ -118,6 +124,7 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
             break;
         }
         runs.upto = n;
+        runs.scope.extend(scope);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
         if generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
@@ -127,8 +134,20 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
         && runs.upto < largest
         && let Some((n, found)) = least_room_monitored(machine, runs.upto, monitor)
     {
-        runs.beyond = Some(n);
+        runs.beyond = Some(Origin::Bounds { phases: None });
         runs.add(found, n);
+    }
+    if runs.violated.is_empty() && runs.scope.iter().any(|scope| scope.phases.is_some()) {
+        match search(machine, &Options { liveness, ..Options::default() }, Search::new(SEARCH_BUDGET), monitor) {
+            Ok(searched) => {
+                for violation in searched.assessment.report.violations {
+                    let n = violation.run.n;
+                    runs.beyond = Some(searched.origin);
+                    runs.add(vec![violation], n);
+                }
+            }
+            Err(error) => runs.obstacle = Some(error.to_string()),
+        }
     }
     runs
 }
@@ -147,25 +166,32 @@ impl Runs {
         self.violated.iter().find(|(kind, name, _)| wanted(kind, name)).map(|(_, name, n)| (name.as_str(), *n))
     }
     fn text(&self) -> String {
-        let sizes = match self.upto {
-            0 => "nothing".into(),
-            1 => "n = 1".into(),
-            upto => format!("n = 1..{upto}"),
-        };
-        let sizes = self.beyond.map_or(sizes.clone(), |n| format!("{sizes} and {n}"));
         let obstacle = self.obstacle.as_ref().map_or(String::new(), |why| format!(" ({why})"));
-        let violated: Vec<String> = self.violated.iter().map(|(kind, name, n)| format!("the {kind} `{name}` from n = {n} on")).collect();
-        match (self.upto, violated.is_empty()) {
-            (0, _) => self.obstacle.clone().unwrap_or_else(|| "not checked".into()),
-            (_, true) => format!("no run with {sizes} and two input values breaks a property or an invariant{obstacle}"),
-            (_, false) => format!("runs with {sizes} and two input values break {}{obstacle}", violated.join(", ")),
+        let one = |(kind, name, n): &(&str, String, usize)| match self.beyond {
+            Some(_) => format!("the {kind} `{name}` with n = {n}"),
+            None => format!("the {kind} `{name}` from n = {n} on"),
+        };
+        let violated: Vec<String> = self.violated.iter().map(one).collect();
+        match describe(&self.scope) {
+            _ if !violated.is_empty() => format!("runs break {}{obstacle}", violated.join(", ")),
+            Some(bounds) => format!("no run breaks a property or an invariant for {bounds}{obstacle}"),
+            None => self.obstacle.clone().unwrap_or_else(|| "not checked".into()),
+        }
+    }
+    /// The arguments with which `check` shows a violation with `n` processes.
+    fn bounds(&self, n: usize) -> String {
+        match self.beyond {
+            None | Some(Origin::Bounds { phases: None }) => format!(" -n {n}"),
+            Some(Origin::Bounds { phases: Some(phases) }) => format!(" -n {n} --phases {phases}"),
+            Some(_) => String::new(),
         }
     }
 }
 
 /// What to do about it.
 fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Explanation, runs: Option<&Runs>) -> String {
-    let command = |n: usize| format!("`{} check {} -n {n}` shows the run", program(), entry.argument());
+    let bounds = |n: usize| runs.map_or(String::new(), |runs| runs.bounds(n));
+    let command = |n: usize| format!("`{} check {}{}` shows the run", program(), entry.argument(), bounds(n));
     let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
     if condition.kind == ConditionKind::Initial {
         return format!("`{about}` does not hold at the start: weaken it so that initial states satisfy it, or change `init`");
@@ -270,7 +296,7 @@ impl Refuted {
         };
         let runs = self.runs.as_ref().map(|runs| {
             let violated: Vec<Value> = runs.violated.iter().map(|(kind, name, n)| json!({ "kind": kind, "name": name, "n": n })).collect();
-            json!({ "n": runs.upto, "violated": violated, "obstacle": runs.obstacle })
+            json!({ "n": runs.upto, "bounds": crate::check::bounds::to_json(&runs.scope), "violated": violated, "obstacle": runs.obstacle })
         });
         json!({
             "about": self.about, "constants": Value::Object(constants.collect()), "processes": rows.iter().map(row).collect::<Vec<_>>(),

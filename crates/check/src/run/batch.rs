@@ -36,9 +36,12 @@ pub(super) struct Batch<'a> {
     pub(super) depth: Option<u32>,
     /// The folded system of an earlier batch was too large, so this batch does not try it.
     pub(super) unfoldable: bool,
+    /// If the round number is not stored: the phases after which it starts again from zero.
+    pub(super) period: usize,
 }
 
 /// The result of one initial configuration, or the sum of several.
+#[derive(Clone)]
 pub(super) struct Outcome {
     pub(super) figures: Figures,
     /// The stages whose good phase some state admits; `None` if liveness was not checked.
@@ -120,7 +123,18 @@ impl Outcome {
     }
 }
 
-impl Batch<'_> {
+impl<'a> Batch<'a> {
+    /// A batch without limits of its own.
+    pub(super) fn new(
+        machine: &'a dyn Machine,
+        text: &'a Interpreted,
+        facts: &'a Facts,
+        options: &'a Options,
+        signals: Signals<'a>,
+    ) -> Self {
+        Batch { machine, text, facts, options, budget: None, signals, depth: None, unfoldable: false, period: 1 }
+    }
+
     /// The sum over the configurations that were finished, and the error that ended the batch early. There is at least one case.
     pub(super) fn run(&self, cases: &[Case], progress: &(dyn Fn(Progress) + Sync)) -> (Outcome, Result<(), CheckError>) {
         let a = self.machine.algorithm();
@@ -174,7 +188,7 @@ impl Batch<'_> {
         let Size { n, parameters, phases: explored, fault, requests } = size;
         let (machine, text) = (self.machine, self.text);
         let mut stepper = Stepper::new(Setting { machine, text, facts, n: *n, parameters, phases: *explored, fault, requests });
-        stepper.signals = self.signals;
+        (stepper.signals, stepper.period) = (self.signals, self.period);
         Ok(Worker { stepper, judge: Judge::new(text), phases: phases(text)? })
     }
 

@@ -7,7 +7,6 @@ use crate::fault::{Fault, faults};
 use crate::inputs::{Inputs, within_limit};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::text::Facts;
-use heardof_core::datum::Bounds;
 use heardof_core::{Datum, Machine};
 
 /// A system to explore.
@@ -34,7 +33,28 @@ pub(crate) fn admissible(machine: &dyn Machine, facts: &Facts, options: &Options
     }
 }
 
-/// One case for each choice of faulty processes.
+/// The processes that must not be renamed at the start, as a mask.
+fn apart(machine: &dyn Machine, facts: &Facts, n: usize, parameters: &Datum, phases: usize) -> Result<u64, CheckError> {
+    let apart = facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
+    apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })
+}
+
+/// One system for each choice of faulty processes, the fewest first.
+pub(crate) fn systems(
+    machine: &dyn Machine,
+    facts: &Facts,
+    options: &Options,
+    n: usize,
+    parameters: &Datum,
+) -> Result<Vec<Size>, CheckError> {
+    let phases = options.phases(machine.algorithm(), n);
+    let (bounds, apart) = (options.bounds(n, phases), apart(machine, facts, n, parameters, phases)?);
+    let requests = requests(machine.algorithm(), facts, &bounds)?;
+    let size = |fault| Size { n, parameters: parameters.clone(), phases, fault, requests: requests.clone() };
+    Ok(faults(machine, facts, parameters, &bounds, apart)?.into_iter().map(size).collect())
+}
+
+/// The [`systems`] of every sequence of coordinators, with their initial configurations.
 pub(crate) fn cases(
     machine: &dyn Machine,
     facts: &Facts,
@@ -42,18 +62,14 @@ pub(crate) fn cases(
     n: usize,
     parameters: &Datum,
 ) -> Result<Vec<Case>, CheckError> {
-    let a = machine.algorithm();
+    let (a, mut cases, mut total) = (machine.algorithm(), vec![], 0);
     let phases = options.phases(a, n);
-    let bounds = Bounds { n, values: options.values.count(n), phases, nat: n };
-    let requests = requests(a, facts, &bounds)?;
-    let (mut cases, mut total) = (vec![], 0);
     for parameters in &schedules(a, facts, n, parameters, phases)? {
-        let apart = facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
-        let apart = apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })?;
-        for fault in faults(machine, facts, parameters, &bounds, apart)? {
-            let inputs = Inputs::new(&a.input, &bounds, apart, fault.byzantine)?;
+        let apart = apart(machine, facts, n, parameters, phases)?;
+        for size in systems(machine, facts, options, n, parameters)? {
+            let inputs = Inputs::new(&a.input, &options.bounds(n, phases), apart, size.fault.byzantine)?;
             total = within_limit((total + inputs.len()) as u128, n)?;
-            cases.push(Case { size: Size { n, parameters: parameters.clone(), phases, fault, requests: requests.clone() }, inputs });
+            cases.push(Case { size, inputs });
         }
     }
     Ok(cases)

@@ -11,8 +11,8 @@ use crate::quorums::tightest;
 /// Successors to generate on the way to one depth, over all first configurations.
 const GLANCE: u64 = 300_000;
 
-/// The size `n` above `looked_at` with the tightest thresholds, and its violations within a few rounds. An exploration that is too large is
-/// skipped silently, because the user did not request it.
+/// The size `n` above `looked_at` with the tightest thresholds, and its violations within a few rounds. The caller did not request this
+/// size, so one that is too large has no result. Nor has an interrupted one: the caller polls its signals.
 pub(super) fn glance(batch: Batch<'_>, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
     let Batch { machine, facts, .. } = batch;
     let n = tightest(machine.algorithm()).filter(|n| *n > looked_at)?;

@@ -5,6 +5,7 @@
 //!
 //! Example: `ctx.phase().number() % 2 == 0` with the rotating coordinator of three processes has a period of six phases.
 
+use crate::text::Facts;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{Builtin, Effects, Expr, Node, PhaseOp, Typed};
 
@@ -28,6 +29,16 @@ pub(super) fn period(typed: &Typed, n: usize) -> Option<usize> {
     let Some(coordinator) = &typed.coordinator else { return common_multiple(period, n) };
     let reads_phase = coordinator.body.as_ref().ok()?.mentions(coordinator.params.first()?);
     (!reads_phase).then_some(period)
+}
+
+/// The facts about the system in which the round number starts again after `period` phases.
+pub(super) fn folded_facts(facts: &Facts, period: usize) -> Facts {
+    let mut facts = facts.clone();
+    facts.uses_round = false;
+    if facts.uses_coordinator && period > 1 {
+        facts.asymmetric = Some("every coordinator returns".into());
+    }
+    facts
 }
 
 /// Whether the communication predicates admit the same heard-of sets in every phase and state, up to the choice of the coordinator.

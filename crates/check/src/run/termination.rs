@@ -9,7 +9,7 @@
 
 use super::batch::{Batch, Outcome, Worker};
 use super::cases::Size;
-use super::period::period;
+use super::period::{folded_facts, period};
 use super::shown::{show_failure, show_found};
 use super::{Violation, too_large};
 use crate::explore::{Budget, Explored, Halt, Reach, explore};
@@ -111,11 +111,7 @@ impl Batch<'_> {
         if self.unfoldable {
             return Ok(Folded::TooLarge);
         }
-        let mut facts = self.facts.clone();
-        facts.uses_round = false;
-        if facts.uses_coordinator && period > 1 {
-            facts.asymmetric = Some("every coordinator returns".into());
-        }
+        let facts = folded_facts(self.facts, period);
         let Worker { mut stepper, mut judge, phases } = self.worker(size, &facts)?;
         stepper.period = period;
         let halted = |halt: Halt| too_large(a, size.n, halt);

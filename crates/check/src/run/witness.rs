@@ -4,6 +4,7 @@
 //! configuration of the smallest sighting is explored again, by a new worker and only as deep as the run is long.
 
 use super::batch::{Batch, Outcome, Worker};
+use super::cases::Size;
 use super::shown::show_path;
 use super::sighting::{Sighting, Sightings, shortest_path};
 use super::too_large;
@@ -39,6 +40,8 @@ impl Batch<'_> {
     fn witness(&self, spec: usize, Sighting { size, inputs, rounds }: &Sighting) -> Result<Counterexample, CheckError> {
         let halted = |halt| too_large(self.machine.algorithm(), size.n, halt);
         let lost = || CheckError::Unsupported { what: "a second exploration did not find it; this is a defect of the checker".into() };
+        // A search finds sightings at any depth if it stores the round number modulo a period.
+        let size = &Size { phases: size.phases.max(rounds.div_ceil(self.machine.algorithm().rounds.len())), ..size.clone() };
         let Worker { mut stepper, mut judge, phases } = self.worker(size, self.facts)?;
         let reach = Reach { rounds: *rounds, depth: Some(*rounds as u32), states: u64::MAX, hurry: false, goals_only: true, budget: None };
         let explored = explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)?.ok_or_else(lost)?;

@@ -44,7 +44,7 @@ pub fn text<R>(assessment: &Assessment<R>) -> String {
     out
 }
 
-/// Adds the fields `requirements` and `stopped` to the result of an algorithm.
+/// Adds the fields `requirements`, `bounds`, `exhaustive` and `stopped` to the result of an algorithm.
 pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
@@ -59,6 +59,9 @@ pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>
         out
     };
     result["requirements"] = assessment.requirements.iter().map(one).collect();
+    result["bounds"] = super::bounds::to_json(&assessment.scope);
+    let is_unbounded = assessment.scope.iter().all(|scope| scope.phases.is_none() && scope.all_parameters);
+    result["exhaustive"] = json!(is_unbounded && !assessment.scope.is_empty() && assessment.incomplete.is_none());
     result["stopped"] = json!(assessment.incomplete.as_ref().map(|incomplete| json!({ "n": incomplete.n, "reason": stopped(incomplete) })));
 }
 
@@ -66,6 +69,7 @@ fn stopped(incomplete: &Incomplete) -> String {
     match incomplete.cause {
         Cause::Limit(Limit::Time) => format!("{incomplete}; raise --time-limit, or lower -n, --values or --phases"),
         Cause::Limit(Limit::Memory) => format!("{incomplete}; raise --memory-limit, or lower -n, --values or --phases"),
+        Cause::Budget => format!("{incomplete}; raise --time-limit, or lower --values or --phases"),
         _ => incomplete.to_string(),
     }
 }

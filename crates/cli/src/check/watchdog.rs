@@ -11,6 +11,9 @@ use std::time::Duration;
 /// How often the limits are compared. A check allocates some tens of megabytes in this time.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+/// What new threads may add to the resident memory, although they allocate no more than was freed.
+const SLACK_BYTES: u64 = 4 << 20;
+
 /// The limits of one check; `None`: unlimited.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
@@ -20,6 +23,11 @@ pub struct Limits {
 }
 
 impl Limits {
+    /// The limits for more work after the memory limit was reached. The allocator keeps freed memory resident, and uses it again.
+    pub fn reusing_memory(self) -> Limits {
+        Limits { memory: self.memory.map(|limit| limit.max(resident_bytes().unwrap_or(0) + SLACK_BYTES)), ..self }
+    }
+
     /// Runs `work`, and raises its interrupt when a limit is reached.
     pub fn enforce<T>(self, work: impl FnOnce(&Interrupt) -> T) -> T {
         let (interrupt, start) = (&Interrupt::new(), now());

@@ -1,0 +1,91 @@
+//! One episode of random walks: a size, parameters, faulty processes and a number of phases, with several initial configurations.
+//!
+//! Example: an episode of Tendermint walks with n = 7, f = 2, p1 and p4 Byzantine, for at most three phases.
+
+use crate::explore::Halt;
+use crate::inputs::values_of;
+use crate::limits::Signals;
+use crate::options::{CheckError, Options};
+use crate::quorums::boundaries;
+use crate::run::batch::{Batch, Worker};
+use crate::run::cases::{Size, admissible, systems};
+use crate::run::shown::show_found;
+use crate::run::{Violation, too_large};
+use crate::walk::{Random, Walker, inputs};
+use crate::work::{Meter, Metered};
+use heardof_core::Pid;
+use heardof_core::ir::schedule;
+
+/// What an episode did.
+#[derive(Default)]
+pub(super) struct Episode {
+    pub(super) walks: u64,
+    /// The rounds of its longest run.
+    pub(super) depth: usize,
+    pub(super) work: u64,
+    pub(super) violations: Vec<Violation>,
+}
+
+/// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has no system that can be built.
+pub(super) fn episode(batch: Batch<'_>, n: usize, phases: usize, quota: u64, random: &mut Random) -> Result<Option<Episode>, CheckError> {
+    // The limit only ends a single round that is too large. Shrinking may exceed the quota.
+    let meter = Meter::new(quota.saturating_mul(2).saturating_add(crate::work::PER_SECOND));
+    let machine = &Metered { machine: batch.machine, meter: &meter };
+    let (a, metered) = (batch.machine.algorithm(), Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch });
+    let Some(size) = system(metered, n, phases, random)? else { return Ok(None) };
+    let values = match values_of("inputs", &a.input, &batch.options.bounds(n, size.phases)) {
+        Err(CheckError::TooLarge { .. }) => return Ok(None),
+        other => other?,
+    };
+    let Worker { mut stepper, mut judge, phases: rules } = metered.worker(&size, batch.facts)?;
+    let quorums = boundaries(batch.text, n);
+    let mut walker = Walker::new((&mut stepper, &mut judge, &rules.any), &meter, quorums.clone(), batch.options.goals_only);
+    // Some bugs need rare inputs, and others many walks from the same inputs.
+    let share = if values.len() == 1 { quota } else { quota >> random.below(9) };
+    let mut found = Ok(None);
+    while meter.spent() < quota && matches!(found, Ok(None)) {
+        let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
+        found = walker.explore(&inputs, random, quota.min(meter.spent() + share));
+    }
+    let mut episode = Episode { walks: walker.walks, depth: walker.depth, work: meter.spent(), violations: vec![] };
+    // A violation is shown whatever that costs.
+    stepper.signals = batch.signals;
+    match found {
+        Ok(Some(explored)) => {
+            let shown: Result<_, _> = explored.found.iter().map(|found| show_found(a, &mut stepper, &rules, &explored, found)).collect();
+            if !batch.signals.stopped() {
+                episode.violations = shown?;
+            }
+        }
+        Err(halt @ (Halt::Spec(..) | Halt::Function(..))) if !metered.signals.stopped() => return Err(too_large(a, n, halt)),
+        Ok(None) | Err(_) => {}
+    }
+    Ok(Some(episode))
+}
+
+/// A random system. It has fewer phases if its parameters or forged messages, which may contain phases, are too many.
+fn system(batch: Batch<'_>, n: usize, phases: usize, random: &mut Random) -> Result<Option<Size>, CheckError> {
+    for phases in std::iter::successors(Some(phases), |phases| Some(phases * 2 / 3)).take_while(|phases| *phases > 0) {
+        let options = &Options { phases: Some(phases), ..batch.options.clone() };
+        let drawn = admissible(batch.machine, batch.facts, options, n).and_then(|all| {
+            let Some(mut parameters) = late_one(all, random) else { return Ok(vec![]) };
+            if schedule::is_scheduled(batch.machine.algorithm()) {
+                let coordinators: Vec<Pid> = (0..=phases).map(|_| Pid::new(random.below(n))).collect();
+                parameters = schedule::with_schedule(schedule::given(&parameters), &coordinators);
+            }
+            systems(batch.machine, batch.facts, options, n, &parameters)
+        });
+        match drawn {
+            Ok(all) => return Ok(late_one(all, random)),
+            Err(CheckError::TooLarge { .. }) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(None)
+}
+
+/// The later of two random items: later parameters and systems usually have more faults.
+fn late_one<T>(items: Vec<T>, random: &mut Random) -> Option<T> {
+    let count = items.len().max(1);
+    items.into_iter().nth(random.below(count).max(random.below(count)))
+}

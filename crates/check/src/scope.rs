@@ -1,0 +1,73 @@
+//! The bounds within which a check was exhaustive.
+//!
+//! Example: `n = 1..4 with 2 values: exhaustive for all rounds (n = 1..2), 5 phases (n = 3), 2 phases (n = 4)`.
+
+/// What a check covers completely for one number of processes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Scope {
+    /// The number of processes.
+    pub n: usize,
+    /// How many values an integer in an input, a request or a forged message takes.
+    pub values: usize,
+    /// The phases from the start of a run; `None`: runs of any length.
+    pub phases: Option<usize>,
+    /// Whether every admissible value of the parameters was finished.
+    pub all_parameters: bool,
+}
+
+/// The sizes, values and phases of `scopes`, which are sorted by size; `None` if there is none.
+pub fn describe(scopes: &[Scope]) -> Option<String> {
+    let (first, last) = (scopes.first()?, scopes.last()?);
+    let values = if first.values == last.values { counted(first.values, "value") } else { "n values".into() };
+    let groups: Vec<&[Scope]> = scopes.chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters)).collect();
+    let depth = |group: &&[Scope]| {
+        let phases = group[0].phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
+        match (groups.len(), group[0].all_parameters) {
+            (1, true) => phases,
+            (_, true) => format!("{phases} (n = {})", sizes(group)),
+            (_, false) => format!("{phases} (n = {}, only some parameters)", sizes(group)),
+        }
+    };
+    let all = if first.n == last.n { format!("{0}..{0}", first.n) } else { sizes(scopes) };
+    Some(format!("n = {all} with {values}: exhaustive for {}", groups.iter().map(depth).collect::<Vec<_>>().join(", ")))
+}
+
+/// `1..3, 5`
+fn sizes(scopes: &[Scope]) -> String {
+    let range = |run: &[Scope]| match run {
+        [first, .., last] => format!("{}..{}", first.n, last.n),
+        _ => run[0].n.to_string(),
+    };
+    scopes.chunk_by(|a, b| a.n + 1 == b.n).map(range).collect::<Vec<_>>().join(", ")
+}
+
+/// `1 phase`, `2 phases`
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_size_is_named_with_its_depth() {
+        let of = |n, phases| Scope { n, values: 2, phases, all_parameters: true };
+        for (scopes, expected) in [
+            (vec![of(3, Some(1))], "n = 3..3 with 2 values: exhaustive for 1 phase"),
+            (vec![of(1, None), of(2, None), of(4, None)], "n = 1..2, 4 with 2 values: exhaustive for all rounds"),
+            (
+                vec![of(1, None), of(2, None), of(3, Some(5))],
+                "n = 1..3 with 2 values: exhaustive for all rounds (n = 1..2), 5 phases (n = 3)",
+            ),
+            (
+                vec![of(2, None), Scope { values: 3, all_parameters: false, ..of(3, None) }],
+                "n = 2..3 with n values: exhaustive for all rounds (n = 2), all rounds (n = 3, only some parameters)",
+            ),
+        ] {
+            assert_eq!(describe(&scopes).as_deref(), Some(expected));
+        }
+        assert_eq!(describe(&[]), None);
+    }
+}

@@ -1,0 +1,99 @@
+//! One round with given heard-of sets: one of the successors that `Stepper::successors` enumerates.
+//!
+//! Example: under no-split, a move in which p0 hears {p0} and p1 hears {p1} is excluded.
+
+use crate::joint::{Numbered, Trouble};
+use crate::step::{Situation, Stepper, StuckAt, Viewed};
+use heardof_core::Pid;
+
+/// What the adversary chooses in a round. A move can be tried in any state, so that a run can be replayed with rounds removed.
+#[derive(Clone, Default, Debug)]
+pub(super) struct Move {
+    /// Selects what is sent, where that depends on coins or requests.
+    pub(super) way: usize,
+    /// One for each process.
+    pub(super) acts: Vec<Act>,
+}
+
+/// What one process hears, and which of the resulting states it takes.
+#[derive(Clone, Copy, Default, Debug)]
+pub(super) struct Act {
+    pub(super) mask: u64,
+    /// The senders whose messages are not forged.
+    pub(super) safe: u64,
+    /// The coin, if a predicate reads it.
+    pub(super) coin: bool,
+    /// The next local state. If the process cannot reach it, the number selects another one.
+    pub(super) local: u32,
+}
+
+/// The state after `chosen`; `None` if the rule or the fault model excludes the move.
+pub(super) fn take(
+    stepper: &mut Stepper<'_>,
+    row: &[u32],
+    firsts: &[u32],
+    rule: &Numbered,
+    chosen: &Move,
+) -> Result<Option<Vec<u32>>, Trouble> {
+    let n = stepper.set.n;
+    let at = |p: usize| move |why| Trouble::Stuck(StuckAt { process: Pid::new(p), why });
+    let (s, _) = stepper.situation(row, chosen.way)?;
+    let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
+    let view = Viewed { system: system.as_ref() };
+    if !stepper.admits_silence(&s, rule, &view)? {
+        return Ok(None);
+    }
+    let active = || (0..n).filter(|p| s.active >> p & 1 == 1);
+    if stepper.set.facts.ready_may_panic >> (s.round % stepper.rounds) & 1 == 1 {
+        for p in active() {
+            stepper.blocking(Pid::new(p), &s, stepper.now(row[p])).map_err(at(p))?;
+        }
+    }
+    let speaking = stepper.speaking(&s);
+    let acts: Vec<Act> =
+        chosen.acts.iter().map(|act| Act { mask: act.mask & speaking, safe: act.safe & act.mask & s.active, ..*act }).collect();
+    let (mut next, mut kernel, mut stuck) = (row.to_vec(), s.kernel, None);
+    for p in active() {
+        let Act { mask, safe, coin, local } = acts[p];
+        let is_altered_too_much = (mask & s.active & !safe).count_ones() as usize > stepper.set.fault.alter;
+        if is_altered_too_much || rule.rule.coins && !s.draws[p].tosses(coin) {
+            return Ok(None);
+        }
+        let coin = rule.rule.coins.then_some(coin);
+        let choice = stepper.choice(Pid::new(p), &s, stepper.now(row[p]), (mask, safe), coin, &rule.rule, rule.number, &view);
+        let Some(choice) = choice.map_err(at(p))? else { return Ok(None) };
+        let Some(other) = choice.outcomes.get(local as usize % choice.outcomes.len().max(1)) else { return Ok(None) };
+        next[p] = stepper.moved(row[p], if choice.outcomes.contains(&local) { local } else { *other });
+        kernel &= mask;
+        stuck = stuck.or(choice.stuck.map(at(p)));
+    }
+    if s.active != 0 && !rule.rule.is_local() && !are_related(stepper, &s, rule, &view, &acts)? {
+        return Ok(None);
+    }
+    next[n] = stepper.next_round(s.round) as u32;
+    if stepper.set.facts.uses_kernel {
+        next[n + 1] = kernel as u32;
+    }
+    // A stuck process counts only in a round that the rule admits.
+    stuck.map_or(Ok(Some(next)), Err)
+}
+
+/// Whether the acts satisfy the parts of the rule that relate processes to each other.
+fn are_related(stepper: &Stepper<'_>, s: &Situation, rule: &Numbered, view: &Viewed<'_>, acts: &[Act]) -> Result<bool, Trouble> {
+    let active: Vec<usize> = (0..stepper.set.n).filter(|p| s.active >> p & 1 == 1).collect();
+    if rule.rule.uniform && active.iter().any(|p| acts[*p].mask != acts[active[0]].mask) {
+        return Ok(false);
+    }
+    let coin = |p: usize| acts[p].coin && rule.rule.coins && active.contains(&p);
+    let heard = view.heard(s, &|p| (acts[p].mask, acts[p].safe), &coin, &stepper.set);
+    let at = |p: usize| move |why| Trouble::Stuck(StuckAt { process: Pid::new(p), why });
+    for (k, p) in active.iter().enumerate().filter(|_| !rule.rule.two.is_empty()) {
+        for q in &active[k + 1..] {
+            stepper.signals.poll().map_err(at(*p))?;
+            if !rule.rule.admits_two(stepper.set.text, view.with(&heard), Pid::new(*p), Pid::new(*q)).map_err(at(*p))? {
+                return Ok(false);
+            }
+        }
+    }
+    rule.rule.admits_whole(stepper.set.text, view.with(&heard)).map_err(at(0))
+}

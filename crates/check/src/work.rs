@@ -1,0 +1,118 @@
+//! Counts the work of a search, so that its budget ends at the same point on every machine.
+//!
+//! One unit is about a nanosecond of a release build. The engine spends a fixed amount whenever a loop polls its signals, and
+//! [`Metered`] spends an amount for each call of the algorithm that grows with the size of the values.
+//!
+//! Example: `update` costs about six times as much on a state with two logs of four entries as on a state with three scalars.
+
+use heardof_core::ir::Algorithm;
+use heardof_core::machine::{Machine, Moment, Stuck, Subject};
+use heardof_core::mailbox::Mailbox;
+use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Progress};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+
+/// The units of work in a second.
+pub(crate) const PER_SECOND: u64 = 1_000_000_000;
+
+/// One iteration of a loop of the engine.
+pub(crate) const POLL: u64 = 150;
+
+/// One call of the algorithm or its specification.
+const CALL: u64 = 500;
+
+/// One scalar or container in the arguments of a call.
+const NODE: u64 = 40;
+
+/// The work of one job, which runs on one thread at a time.
+#[derive(Debug)]
+pub(crate) struct Meter {
+    limit: u64,
+    spent: AtomicU64,
+}
+
+impl Meter {
+    pub(crate) fn new(limit: u64) -> Meter {
+        Meter { limit, spent: AtomicU64::new(0) }
+    }
+
+    /// Adds `work`, and returns whether the limit is exceeded.
+    #[inline]
+    pub(crate) fn spend(&self, work: u64) -> bool {
+        let spent = self.spent().saturating_add(work);
+        self.spent.store(spent, Relaxed);
+        spent > self.limit
+    }
+
+    #[inline]
+    pub(crate) fn spent(&self) -> u64 {
+        self.spent.load(Relaxed)
+    }
+
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.spent() > self.limit
+    }
+}
+
+/// A machine whose calls count as work.
+pub(crate) struct Metered<'a> {
+    pub(crate) machine: &'a dyn Machine,
+    pub(crate) meter: &'a Meter,
+}
+
+impl Metered<'_> {
+    fn call<'d>(&self, arguments: impl IntoIterator<Item = &'d Datum>) {
+        self.meter.spend(CALL + NODE * arguments.into_iter().map(nodes).sum::<u64>());
+    }
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default method would hide that of the wrapped machine")]
+impl Machine for Metered<'_> {
+    fn algorithm(&self) -> &Algorithm {
+        self.machine.algorithm()
+    }
+    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
+        self.call([input]);
+        self.machine.init(input, at)
+    }
+    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
+        self.call([]);
+        self.machine.halted(state)
+    }
+    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
+        self.meter.spend(POLL);
+        self.machine.coordinator(phase, n, parameters)
+    }
+    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
+        self.machine.faults(parameters)
+    }
+    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+        self.call([state]);
+        self.machine.send(k, state, at)
+    }
+    fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
+        self.call(mailbox.iter().map(|(_, message)| message).chain([state]));
+        self.machine.update(k, state, mailbox, at)
+    }
+    fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
+        self.call(mailbox.iter().map(|(_, message)| message));
+        self.machine.ready(k, state, mailbox, at)
+    }
+    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
+        match of {
+            Subject::State(system) | Subject::StateHeard(system, _) | Subject::Step(_, system) => self.call(&system.now),
+            Subject::Heard(_) | Subject::HeardTwice(..) | Subject::Size(..) => self.call([]),
+        }
+        self.machine.holds(spec, of)
+    }
+}
+
+fn nodes(value: &Datum) -> u64 {
+    1 + match value {
+        Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => items.iter().map(nodes).sum(),
+        Datum::Option(Some(item)) => nodes(item),
+        Datum::Set(items) => items.iter().map(nodes).sum(),
+        Datum::Map(items) => items.iter().map(|(key, item)| nodes(key) + nodes(item)).sum(),
+        _ => 0,
+    }
+}

@@ -1,0 +1,52 @@
+//! The last line of a check, and its JSON: the verdict with the bounds that it covers.
+//!
+//! Example: `holds, checked for n = 1..4 with 2 values: exhaustive for 2 phases`.
+
+use super::search::walks_text;
+use crate::Verdict;
+use heardof_check::run::search::Origin;
+use heardof_check::scope::{Scope, counted, describe};
+use heardof_check::{Assessment, InductionReport, Report, Searched};
+use serde_json::{Value, json};
+
+pub fn summary(verdict: Verdict, assessment: &Assessment<Report>, searched: Option<&Searched>) -> String {
+    let said = match verdict {
+        Verdict::Holds => "holds",
+        Verdict::Violated => "VIOLATED",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    let is_walk = searched.is_some_and(|searched| searched.origin == Origin::Walk);
+    let run = assessment.report.violations.first().map(|violation| &violation.run);
+    // The bounds of a violation that the finished sizes do not contain.
+    let rounds = |n: usize| assessment.report.figures.iter().filter(move |row| row.n == n).map(|row| row.rounds.unwrap_or(usize::MAX));
+    let beyond = run.filter(|run| rounds(run.n).all(|rounds| rounds < run.rounds.len())).map(|run| {
+        format!(" with n = {} in {}{}", run.n, counted(run.rounds.len(), "round"), if is_walk { " of a random walk" } else { "" })
+    });
+    let walks = searched.filter(|_| run.is_none()).and_then(walks_text).map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
+    match beyond {
+        Some(beyond) => format!("{said}{beyond}; before that, {}", checked(&assessment.scope)),
+        None => format!("{said}, {}{walks}", checked(&assessment.scope)),
+    }
+}
+
+pub fn induction_summary(verdict: Verdict, assessment: &Assessment<InductionReport>) -> String {
+    let said = match verdict {
+        Verdict::Holds => "inductive within these bounds",
+        Verdict::Violated => "NOT INDUCTIVE",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    format!("{said}, {}{}", checked(&assessment.scope), if assessment.scope.is_empty() { "" } else { ", with counters up to n" })
+}
+
+fn checked(scope: &[Scope]) -> String {
+    describe(scope).map_or("no size was finished".into(), |bounds| format!("checked for {bounds}"))
+}
+
+/// One entry for each size. The phases are `null` for runs of any length.
+pub fn to_json(scope: &[Scope]) -> Value {
+    let one = |scope: &Scope| {
+        let Scope { n, values, phases, all_parameters, .. } = scope;
+        json!({ "n": n, "values": values, "phases": phases, "all_rounds": phases.is_none(), "all_parameters": all_parameters })
+    };
+    scope.iter().map(one).collect()
+}
