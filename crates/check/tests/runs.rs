@@ -100,3 +100,13 @@ fn a_forged_message_is_a_cause_even_if_the_state_stays() {
     run.rounds[0].forged[0] = heardof_core::Map::new();
     assert!(run.causes(&sketch.machine()).is_err(), "a run that does not replay has no causes");
 }
+
+#[test]
+fn causes_name_an_arbitrary_coordinator() {
+    let process = "fn coordinator(phase: Phase, n: usize, _: &()) -> Pid { phase.any_process(n) }";
+    let update = "p.done = p.x && ctx.is_coordinator(); p.x = ctx.is_coordinator();";
+    let inputs = "#[initial] pub fn inputs(s: &System<Self>) -> bool { s.forall(|i| !s[i].x) }";
+    let sketch = Sketch { process, update, specs: &[NEVER, inputs], ..WITH_X };
+    let causes = violation(sketch, 2).run.causes(&sketch.machine()).expect("the run replays");
+    assert!(causes.len() == 2 && causes[0].coordinator == causes[1].coordinator, "{causes:?}");
+}

@@ -55,6 +55,9 @@ impl Counterexample {
     /// # Errors
     /// If the run does not [replay](Counterexample::replay) on `machine`.
     pub fn causes(&self, machine: &dyn Machine) -> Result<Vec<RoundCauses>, String> {
+        if let Some(scheduled) = crate::coordinators::scheduled(machine.algorithm()).map_err(|e| e.to_string())? {
+            return self.causes(&scheduled);
+        }
         self.replay(machine)?;
         let of_round = |k: usize| {
             let scene = Scene::new(machine, self, k)?;
