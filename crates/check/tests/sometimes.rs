@@ -1,16 +1,17 @@
 //! `#[sometimes]` is answered with a shortest run, and is no success without one.
 
 use crate::runs::{WITH_X, system};
-use crate::sketch::{Sketch, with};
+use crate::sketch::{BASE, Sketch, with};
 use crate::twin::{Twin, VALUES, World, inputs};
 use heardof::prelude::*;
 use heardof_check::requirement::Reason;
-use heardof_check::{Monitor, Options, Status, assess, assess_induction};
+use heardof_check::{Monitor, Options, Search, Status, assess, assess_induction, search};
 use heardof_core::Datum;
 use heardof_core::ir::Speaks;
 use heardof_core::machine::{Machine, Native, Subject};
 use heardof_core::system::SystemData;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// Whether the first function of the specification holds of `new`, or of the step to it.
 fn is_satisfied(machine: &dyn Machine, old: Option<&SystemData>, new: &SystemData) -> bool {
@@ -75,6 +76,21 @@ fn the_run_is_as_short_as_brute_force_finds() {
             let old = run.rounds.len().checked_sub(1).map(|k| system(run, k));
             assert!(is_satisfied(&machine, old.as_ref(), &system(run, run.rounds.len())), "{spec}");
         }
+    }
+}
+
+#[test]
+fn a_search_reaches_what_lies_beyond_the_default_phases() {
+    let fields = ("pub count: usize", "count: 0");
+    let spec = "#[sometimes] pub fn it(s: &System<Self>) -> bool { s.forall(|i| s[i].count == 3) }";
+    // The search folds the round number of the first, and deepens the phases of the second.
+    for condition in ["ctx.is_coordinator() && p.count < 3", "ctx.is_coordinator() && ctx.round() < 100"] {
+        let update = format!("if {condition} {{ p.count += 1; }}");
+        let machine = Sketch { fields, update: &update, specs: &[spec], ..BASE }.machine();
+        let searched = search(&machine, &with(3), Search::new(Duration::from_millis(20)), Monitor::default()).expect("it is covered");
+        let run = searched.assessment.requirements[0].witness.as_ref().expect("each process coordinates three times");
+        run.replay(&machine).expect("the run replays");
+        assert!(run.rounds.len() == 9 && is_satisfied(&machine, None, &system(run, 9)), "{condition}");
     }
 }
 

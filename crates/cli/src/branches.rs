@@ -3,9 +3,10 @@
 //! The check runs on [`Recorder::machine`], so every call counts, in whichever part of the search it is made. A reduction skips only
 //! calls that equal another one up to the names of processes, and those take the same branches.
 //!
-//! Example: `raft.rs:97:9: the condition is never true (update of Ack)`.
+//! Example: ``raft.rs:97:9: the condition is never true, in `update` of Ack``.
 
 use crate::registry::Entry;
+use heardof_check::scope::describe;
 use heardof_check::{Assessment, Report};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
@@ -40,7 +41,7 @@ impl<'a> Recorder<'a> {
 
     /// The lines of the report; none if every branch was taken.
     pub fn text(&self, assessment: &Assessment<Report>) -> String {
-        let Some(bounds) = bounds(&assessment.report) else { return String::new() };
+        let Some(bounds) = bounds(assessment) else { return String::new() };
         let mut out = String::new();
         for branch in self.branches.untaken() {
             if out.is_empty() {
@@ -61,7 +62,7 @@ impl<'a> Recorder<'a> {
 
     /// The field `branches` of `--json`.
     pub fn json(&self, assessment: &Assessment<Report>) -> Value {
-        let Some(bounds) = bounds(&assessment.report) else { return Value::Null };
+        let Some(bounds) = bounds(assessment) else { return Value::Null };
         let one = |branch: &Branch| {
             json!({
                 "function": branch.function, "round": branch.round, "file": self.file(branch), "line": branch.at.line,
@@ -84,21 +85,9 @@ impl<'a> Recorder<'a> {
     }
 }
 
-/// The runs that were explored, such as `n = 1..2: all rounds; n = 3: 8 rounds`. A violation makes the list pointless, and may have
-/// ended the search.
-fn bounds(report: &Report) -> Option<String> {
-    if report.figures.is_empty() || !report.violations.is_empty() {
-        return None;
-    }
-    // Of several values of the parameters, the one with the fewest rounds sets the bound.
-    let of_size = |rows: &[heardof_check::Figures]| (rows[0].n, rows.iter().filter_map(|row| row.rounds).min());
-    let sizes: Vec<_> = report.figures.chunk_by(|one, next| one.n == next.n).map(of_size).collect();
-    let range = |sizes: &[(usize, Option<usize>)]| {
-        let ((first, rounds), (last, _)) = (sizes[0], sizes[sizes.len() - 1]);
-        let sizes = if first == last { first.to_string() } else { format!("{first}..{last}") };
-        format!("n = {sizes}: {} rounds", rounds.map_or("all".into(), |rounds| rounds.to_string()))
-    };
-    Some(sizes.chunk_by(|one, next| one.0 + 1 == next.0 && one.1 == next.1).map(range).collect::<Vec<_>>().join("; "))
+/// The bounds within which every run was explored. A violation makes the list pointless, and may have ended the search.
+fn bounds(assessment: &Assessment<Report>) -> Option<String> {
+    describe(&assessment.scope).filter(|_| assessment.report.violations.is_empty())
 }
 
 fn name(way: Way) -> String {

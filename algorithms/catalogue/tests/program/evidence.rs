@@ -134,7 +134,7 @@ fn an_untaken_branch_has_its_file_and_the_bounds() {
     let source = SOURCE.replace("/* update */", "p.done = clock::late(ctx.round());") + "mod clock;\n";
     fs::write(here.join("main.rs"), source).expect("the folder is writable");
     let output = |phases: usize| run(&here, &format!("check main.rs -n 1..2 --phases {phases}"), "").1;
-    let expected = "branches that no explored run took (n = 1..2: 2 rounds):\n  clock.rs:3:37: the condition is never true, in `late`\n";
+    let expected = "branches that no explored run took (n = 1..2 with 2 values: exhaustive for 1 phase):\n  clock.rs:3:37: the condition is never true, in `late`\n";
     assert!(output(1).contains(expected), "{}", output(1));
     assert!(output(2).contains("holds") && !output(2).contains("branches"), "{}", output(2));
 }

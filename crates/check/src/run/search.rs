@@ -184,13 +184,16 @@ pub fn add_complete_part(
     let max_phases = if facts(a, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
     let options = Options { n: Some(n..=n), phases: None, liveness: false, ..options.clone() };
     let shallower = Search { max_phases: Some(max_phases), ..Search::new(DEFAULT_BUDGET) };
-    let Assessment { report, scope, .. } = search(machine, &options, shallower, monitor)?.assessment;
+    let Assessment { report, scope, requirements, .. } = search(machine, &options, shallower, monitor)?.assessment;
     if !scope.is_empty() {
         stopped.scope.retain(|scope| scope.n != n);
         stopped.scope.extend(scope);
         stopped.report.figures.extend(report.figures);
     }
-    for requirement in &mut stopped.requirements {
+    for (requirement, shallow) in stopped.requirements.iter_mut().zip(requirements) {
+        if shallow.status == Status::Reached && requirement.status != Status::Reached {
+            *requirement = shallow;
+        }
         if report.violations.iter().any(|violation| violation.property == requirement.name) {
             requirement.status = Status::Violated;
         }
@@ -281,6 +284,10 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
         }
     }
     let mut sweep = Sweep { notes, ..gathered(schedule, &|track| !uncounted.contains(&track.n)) };
+    // A run of a size that is not counted still answers `#[sometimes]`.
+    if let Some(first) = sweep.rows.first_mut() {
+        gathered(schedule, &|track| uncounted.contains(&track.n)).rows.iter().for_each(|row| first.sightings.merge(&row.sightings));
+    }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();
         return assessment(*batch, sweep);

@@ -7,6 +7,7 @@ use super::cases::Size;
 use crate::explore::{Explored, Halt};
 use crate::joint::Numbered;
 use crate::step::Stepper;
+use crate::text::Facts;
 use heardof_core::Datum;
 use heardof_core::ir::Speaks;
 use heardof_core::machine::Subject;
@@ -17,6 +18,9 @@ use std::collections::BTreeMap;
 pub(super) struct Sighting {
     pub(super) size: Size,
     pub(super) inputs: Vec<Datum>,
+    /// How the exploration stored its states: a search may fold the round number modulo `period`.
+    pub(super) facts: Facts,
+    pub(super) period: usize,
     /// The length of a shortest such run.
     pub(super) rounds: usize,
 }
@@ -31,7 +35,8 @@ impl Sightings {
         let mut found = BTreeMap::new();
         for (spec, _) in stepper.set.machine.algorithm().sometimes() {
             if let Some(path) = shortest_path(stepper, rules, explored, spec)? {
-                found.insert(spec, Sighting { size: size.clone(), inputs: explored.inputs.clone(), rounds: path.len() - 1 });
+                let (facts, period) = (stepper.set.facts.clone(), stepper.period);
+                found.insert(spec, Sighting { size: size.clone(), inputs: explored.inputs.clone(), facts, period, rounds: path.len() - 1 });
             }
         }
         Ok(Sightings(found))

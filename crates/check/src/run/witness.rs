@@ -37,12 +37,13 @@ impl Batch<'_> {
         notes
     }
 
-    fn witness(&self, spec: usize, Sighting { size, inputs, rounds }: &Sighting) -> Result<Counterexample, CheckError> {
+    fn witness(&self, spec: usize, Sighting { size, inputs, facts, period, rounds }: &Sighting) -> Result<Counterexample, CheckError> {
         let halted = |halt| too_large(self.machine.algorithm(), size.n, halt);
         let lost = || CheckError::Unsupported { what: "a second exploration did not find it; this is a defect of the checker".into() };
         // A search finds sightings at any depth if it stores the round number modulo a period.
         let size = &Size { phases: size.phases.max(rounds.div_ceil(self.machine.algorithm().rounds.len())), ..size.clone() };
-        let Worker { mut stepper, mut judge, phases } = self.worker(size, self.facts)?;
+        let Worker { mut stepper, mut judge, phases } = self.worker(size, facts)?;
+        stepper.period = *period;
         let reach = Reach { rounds: *rounds, depth: Some(*rounds as u32), states: u64::MAX, hurry: false, goals_only: true, budget: None };
         let explored = explore(&mut stepper, &mut judge, &phases.any, inputs, reach).map_err(halted)?.ok_or_else(lost)?;
         let path = shortest_path(&mut stepper, &phases.any, &explored, spec).map_err(halted)?.ok_or_else(lost)?;
