@@ -116,9 +116,10 @@ impl<P: Specified> Default for Oracle<P> {
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
         // An algorithm whose IR cannot be read is refused when it is registered.
-        let of_outputs = P::heardof_text().map_or_else(Vec::new, |algorithm| of_outputs(&algorithm));
+        let text = P::heardof_text();
+        let of_outputs = text.as_ref().map_or_else(Vec::new, of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
-        Oracle { properties, told, safety, liveness, stages, enforces, chooses: may_choose::<P>() }
+        Oracle { properties, told, safety, liveness, stages, enforces, chooses: may_choose(text.as_ref()) }
     }
 }
 
