@@ -38,7 +38,8 @@ fn a_run_that_never_terminates_ends_with_a_whole_loop() {
     let first = "#[liveness(stage = 1)] pub fn first(ho: &HeardOf<Self>) -> bool { ho.n() > 0 }";
     let twice = "let all = mailbox.len() == ctx.n(); p.done = p.done || all && p.x; p.x = all;";
     // The update, the specification, and which rounds before and in the loop are good.
-    let table: [(&str, &[&str], &[bool], &[bool]); 5] = [
+    type Case<'a> = (&'a str, &'a [&'a str], &'a [bool], &'a [bool]);
+    let table: [Case<'_>; 5] = [
         ("", &[GOOD, ENDS], &[], &[true]),
         // One lap ends in a renaming of its first state.
         ("p.x = !p.x;", &[GOOD, ENDS, differ], &[], &[true, true]),

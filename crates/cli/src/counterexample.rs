@@ -8,8 +8,9 @@ use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
-use heardof_core::Datum;
 use heardof_core::ir::Algorithm;
+use heardof_core::typed::{Effects, Typed};
+use heardof_core::{Datum, Phase, Pid};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
@@ -61,11 +62,23 @@ impl<'a> Printer<'a> {
             println!("  n = {}{parameters}", run.n);
             match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
                 None => print!("{}", full::text(a, run)),
-                Some(Ok(causes)) => print!("{}", Brief { a, run, causes: &causes, loop_start }.text(shared(&printed, run, loop_start))),
-                Some(Err(error)) => print!("{}  warning: the algorithm does not repeat this run: {error}\n", full::text(a, run)),
+                Some(Ok(causes)) => {
+                    let brief = Brief { a, run, causes: &causes, loop_start, last_coordinator: self.last_coordinator(name, run) };
+                    print!("{}", brief.text(shared(&printed, run, loop_start)));
+                }
+                Some(Err(error)) => println!("{}  warning: the algorithm does not repeat this run: {error}", full::text(a, run)),
             }
         }
         printed.push((name.into(), run.clone()));
+    }
+
+    /// The phase that begins after the run and its coordinator, if the function `name` reads the coordinator.
+    fn last_coordinator(&self, name: &str, run: &Counterexample) -> Option<(usize, Pid)> {
+        let (machine, typed) = (&self.entry.machine, Typed::new(self.entry.machine.algorithm()).ok()?);
+        typed.specs.iter().find(|spec| spec.name == name && typed.visibly_has([&spec.function], Effects::COORDINATOR))?;
+        let next = Some(run.rounds.last()?.number + 1).filter(|next| next.is_multiple_of(typed.rounds.len()))?;
+        let phase = next / typed.rounds.len();
+        Some((phase, machine.coordinator(Phase::new(phase), run.n, &run.parameters).ok()?))
     }
 }
 

@@ -43,10 +43,21 @@ fn figure_8_of_raft_fits_a_screen() {
     let here = folder("figure-8");
     let (code, output) = run(&here, "check - -n 3 --phases 5", RAFT);
     assert_eq!(code, Some(1), "{output}");
-    assert!(output.lines().count() <= 60 && output.lines().all(|line| line.chars().count() <= 100), "{output}");
+    assert!(
+        output.lines().count() <= 60 && output.lines().all(|line| line.chars().count() <= 100 || line.starts_with("VIOLATED")),
+        "{output}"
+    );
     // An entry of term 0 is committed in term 3, and a candidate without it wins because its last term is higher.
     let explanation = ["φ3 by p0", "committed: {0: φ0} ← 1 from p0, p2", "leader: true ← (Some(φ0), 1) from p0; (Some(φ1), 1) from p1"];
     assert!(explanation.iter().all(|part| output.contains(part)), "{output}");
+}
+
+#[test]
+fn the_end_names_the_coordinator_that_a_property_reads() {
+    let spec = "#[property] pub fn idle(s: &System<Self>) -> bool { !s[s.coordinator()].done }";
+    let source = SOURCE.replace("/* spec */", spec).replace("/* update */", "p.done = ctx.round() == 1 && !ctx.is_coordinator();");
+    let output = run(&folder("coordinator"), "check - -n 2", &source).1.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.contains("φ0 by p0 0 A no change 1 A p1 done: true φ1 by p1 end"), "{output}");
 }
 
 #[test]

@@ -36,6 +36,8 @@ pub struct Brief<'a> {
     pub causes: &'a [RoundCauses],
     /// The index of the first round that repeats for ever.
     pub loop_start: Option<usize>,
+    /// The phase that begins after the run and its coordinator, if the function that the run belongs to reads the coordinator.
+    pub last_coordinator: Option<(usize, Pid)>,
 }
 
 #[derive(Default)]
@@ -97,7 +99,11 @@ impl Brief<'_> {
             (k, previous_phase) = (end, phase);
         }
         if !run.rounds.is_empty() {
-            rows.extend(self.states("end", run.states_before(run.rounds.len())));
+            let mut end = self.states("end", run.states_before(run.rounds.len()));
+            if let (Some(first), Some((phase, coordinator))) = (end.first_mut(), self.last_coordinator) {
+                first.phase = format!("φ{phase} by {coordinator}");
+            }
+            rows.extend(end);
         }
         layout(&rows)
     }
