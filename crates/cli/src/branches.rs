@@ -150,12 +150,12 @@ impl Machine for Recorder<'_> {
 mod tests {
     use super::*;
     use crate::Registry;
-    use heardof_algorithms::LastVoting;
+    use heardof_algorithms::BenOr;
     use heardof_check::{Monitor, Options, assess};
 
     #[test]
     fn compiled_functions_take_the_branches_that_the_program_takes() {
-        let registry = Registry::new().with::<LastVoting<u64>>();
+        let registry = Registry::new().with::<BenOr>();
         let untaken = |n: usize, interpret: bool| {
             let recorder = Recorder::new(&registry.entries()[0], interpret).expect("its types fit");
             let options = Options { n: Some(n..=n), phases: Some(1), liveness: false, ..Options::default() };
@@ -164,6 +164,6 @@ mod tests {
         };
         assert_eq!(untaken(1, false), untaken(1, true));
         assert_eq!(untaken(2, false), untaken(2, true));
-        assert!(untaken(2, false).len() < untaken(1, false).len(), "a single process is always the coordinator");
+        assert!(untaken(2, false).len() < untaken(1, false).len(), "a single process never sees two values");
     }
 }
