@@ -185,7 +185,7 @@ pub fn explore(
             break;
         }
         if !(stepper.set.facts.uses_round && round >= reach.rounds) && reach.depth.is_none_or(|most| depth < most) {
-            let before = explored.generated;
+            let (before, known) = (explored.generated, explored.states.len());
             expand(
                 stepper,
                 judge,
@@ -198,6 +198,7 @@ pub fn explore(
                 &mut depths,
             )?;
             reach.budget.iter().for_each(|budget| budget.spend(explored.generated - before));
+            stepper.signals.meter.iter().for_each(|meter| meter.expanded(explored.generated - before, explored.states.len() - known));
         }
         next += 1;
     }

@@ -24,6 +24,12 @@ const CALL: u64 = 500;
 /// One scalar or container in the arguments of a call.
 const NODE: u64 = 40;
 
+/// Generating a successor and looking it up.
+const SUCCESSOR: u64 = 50;
+
+/// Storing a new state and judging it, if the verdicts are cached.
+const STATE: u64 = 300;
+
 /// The work of one job, which runs on one thread at a time.
 #[derive(Debug)]
 pub(crate) struct Meter {
@@ -42,6 +48,11 @@ impl Meter {
         let spent = self.spent().saturating_add(work);
         self.spent.store(spent, Relaxed);
         spent > self.limit
+    }
+
+    /// Adds the work for the successors of one state.
+    pub(crate) fn expanded(&self, successors: u64, new_states: usize) {
+        self.spend(SUCCESSOR * successors + STATE * new_states as u64);
     }
 
     #[inline]
