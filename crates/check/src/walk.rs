@@ -10,6 +10,8 @@ mod random;
 mod round;
 mod shapes;
 mod shrink;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use adversary::inputs;
 pub(crate) use random::Random;
@@ -26,7 +28,7 @@ use round::Move;
 use shapes::Shapes;
 
 /// The work of one round for each process, besides that of the stepper and the judge.
-const WORK_PER_PROCESS: u64 = 600;
+const WORK_PER_PROCESS: u64 = 1_200;
 
 /// After so many walks that found no new state, an initial configuration is given up.
 const MAX_FRUITLESS_WALKS: u32 = 200;

@@ -3,7 +3,7 @@
 //! One unit is about a nanosecond of a release build. The engine spends a fixed amount whenever a loop polls its signals, and
 //! [`Metered`] spends an amount for each call of the algorithm that grows with the size of the values.
 //!
-//! Example: `update` costs about six times as much on a state with two logs of four entries as on a state with three scalars.
+//! Example: `update` costs about twice as much on a state with two logs of four entries as on a state with three scalars.
 
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
@@ -16,19 +16,19 @@ use std::sync::atomic::Ordering::Relaxed;
 pub(crate) const PER_SECOND: u64 = 1_000_000_000;
 
 /// One iteration of a loop of the engine.
-pub(crate) const POLL: u64 = 150;
+pub(crate) const POLL: u64 = 250;
 
 /// One call of the algorithm or its specification.
-const CALL: u64 = 500;
+const CALL: u64 = 1_000;
 
 /// One scalar or container in the arguments of a call.
-const NODE: u64 = 40;
+const NODE: u64 = 70;
 
 /// Generating a successor and looking it up.
-const SUCCESSOR: u64 = 50;
+const SUCCESSOR: u64 = 100;
 
 /// Storing a new state and judging it, if the verdicts are cached.
-const STATE: u64 = 300;
+const STATE: u64 = 600;
 
 /// The work of one job, which runs on one thread at a time.
 #[derive(Debug)]

@@ -9,6 +9,7 @@ mod native;
 mod refused;
 mod requirements;
 mod runs;
+mod search;
 mod sketch;
 mod sometimes;
 mod soundness;

@@ -47,7 +47,7 @@ const TEXTS: [(&str, &str, usize); 26] = [
     ("recovery", "recoverable", 7),
 ];
 
-fn read(name: &str) -> Algorithm {
+pub fn read(name: &str) -> Algorithm {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
     let reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS);
     let mut reading = reading.unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -60,7 +60,7 @@ fn report(machine: &dyn Machine, options: &Options) -> Report {
 }
 
 /// Every run that is shown is one: it can be replayed, and each of its rounds satisfies every `#[safety]`.
-fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
+pub fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
     let a = machine.algorithm();
     for v in &report.violations {
         v.run.replay(machine).unwrap_or_else(|error| panic!("{} `{}`: {error}", a.name, v.property));

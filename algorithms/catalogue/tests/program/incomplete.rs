@@ -37,6 +37,18 @@ fn check_and_simulate_say_what_they_did_not_cover() {
         let (code, printed) = run(&here, line, "");
         assert!(code == Some(exit) && parts.iter().all(|part| printed.contains(part)), "{line}: {code:?} and\n{printed}");
     }
+    for (line, bounds, is_exhaustive) in [
+        ("check last_voting -n 2", json!({ "n": 2, "values": 2, "phases": 2, "all_rounds": false, "all_parameters": true }), false),
+        (
+            "check safety.rs -n 3 --values n",
+            json!({ "n": 3, "values": 3, "phases": null, "all_rounds": true, "all_parameters": true }),
+            true,
+        ),
+    ] {
+        let printed: Value = serde_json::from_str(&run(&here, &format!("{line} --json"), "").1).expect("it prints JSON");
+        let result = &printed["algorithms"][0];
+        assert_eq!((&result["bounds"], &result["exhaustive"]), (&json!([bounds]), &json!(is_exhaustive)), "{line}");
+    }
     let printed: Value = serde_json::from_str(&run(&here, "check unargued.rs -n 2 --json", "").1).expect("it prints JSON");
     let requirements = printed["algorithms"][0]["requirements"].as_array().expect("it lists the requirements");
     let termination = requirements.iter().find(|requirement| requirement["name"] == "termination").expect("termination is among them");

@@ -19,7 +19,7 @@ pub fn summary(verdict: Verdict, assessment: &Assessment<Report>, searched: Opti
     let run = assessment.report.violations.first().map(|violation| &violation.run);
     // The bounds of a violation that the finished sizes do not contain.
     let rounds = |n: usize| assessment.report.figures.iter().filter(move |row| row.n == n).map(|row| row.rounds.unwrap_or(usize::MAX));
-    let beyond = run.filter(|run| rounds(run.n).all(|rounds| rounds < run.rounds.len())).map(|run| {
+    let beyond = run.filter(|run| rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len())).map(|run| {
         format!(" with n = {} in {}{}", run.n, counted(run.rounds.len(), "round"), if is_walk { " of a random walk" } else { "" })
     });
     let walks = searched.filter(|_| run.is_none()).and_then(walks_text).map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));

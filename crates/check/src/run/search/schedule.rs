@@ -122,11 +122,11 @@ impl Schedule<'_> {
         let priority = |(k, plan): &(usize, Plan)| {
             let Track { n, is_default, ladder, .. } = &self.tracks[*k];
             let penalty = match n {
-                _ if *is_default && !ladder.has_base() => 1,
-                // Few bugs need many phases and show with fewer than three processes.
+                _ if *is_default && !ladder.has_base() && (*n <= 4 || plan.estimate <= 2 * MIN_CAP) => 1,
+                // Most deep bugs show with three or four processes, and not with fewer.
                 1 => 64,
                 2 => 8,
-                _ if *is_default => 2,
+                3 | 4 => 2,
                 _ => 6,
             };
             // A counter that grows for ever has no fixpoint.
