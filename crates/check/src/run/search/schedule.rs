@@ -131,7 +131,9 @@ impl Schedule<'_> {
             };
             // A counter that grows for ever has no fixpoint.
             let is_doubtful = plan.depth == Depth::Fixpoint && ladder.base != Depth::Fixpoint;
-            ladder.spent.saturating_add(plan.estimate).saturating_mul(if is_doubtful { 2 * penalty } else { penalty })
+            // Many cheap levels add up, but an expensive failure must not block a cheap level.
+            let earlier = ladder.spent.min(plan.estimate.saturating_mul(4));
+            earlier.saturating_add(plan.estimate).saturating_mul(if is_doubtful { 2 * penalty } else { penalty })
         };
         let required = plans().filter(|(k, _)| self.is_required(&self.tracks[*k])).min_by_key(priority);
         // A level that is not finished still finds the violations within the states that it visits.
