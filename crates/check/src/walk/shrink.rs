@@ -30,15 +30,12 @@ impl Walker<'_, '_> {
                     if self.meter.spent() >= until || !best.rows.get(round..round + 2).is_some_and(changes) {
                         continue;
                     }
-                    for keeps_hearing in [true, false] {
+                    // Idling in one round may only postpone a change, so idling until the end is tried too.
+                    for (keeps_hearing, length) in [(false, best.moves.len()), (true, 1), (false, 1)] {
                         let mut moves = best.moves.clone();
-                        for p in idle.clone() {
-                            let act = &mut moves[round].acts[p];
-                            *act = Act {
-                                mask: if keeps_hearing { act.mask } else { 0 },
-                                local: self.stepper.now(best.rows[round][p]),
-                                ..*act
-                            };
+                        for (p, k) in idle.clone().flat_map(|p| (round..best.moves.len()).take(length).map(move |k| (p, k))) {
+                            let (act, local) = (&mut moves[k].acts[p], self.stepper.now(best.rows[round][p]));
+                            *act = Act { mask: if keeps_hearing { act.mask } else { 0 }, local, ..*act };
                         }
                         if self.improve(&mut best, &moves, firsts)? {
                             break;

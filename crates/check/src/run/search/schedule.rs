@@ -20,7 +20,7 @@ const EXHAUSTIVE_PARTS: u64 = 2;
 /// The exhaustive work before the first walk. A shallow bug gets a shortest counterexample.
 const WORK_BEFORE_WALKS: u64 = PER_SECOND / 5;
 
-/// The least work after which a level is given up.
+/// The least work after which a level is given up, unless the budget is small.
 const MIN_CAP: u64 = PER_SECOND / 10;
 
 /// The least and the most work of an episode of walks.
@@ -81,7 +81,7 @@ impl Schedule<'_> {
                 return Ok(self.is_over().unwrap_or(end));
             };
             let is_required = self.is_required(&self.tracks[k]);
-            let cap = plan.estimate.saturating_mul(4).max(MIN_CAP);
+            let cap = plan.estimate.saturating_mul(4).max(MIN_CAP.min(self.search.work / 100));
             // A requested size must be finished. After a short try, and one at fewer phases, it gets all threads and the remaining time.
             let (plan, cap) = match self.tracks[k].ladder.base {
                 depth if is_required && self.tracks[k].ladder.spent >= 2 * MIN_CAP => (Plan { depth, estimate: budget / 3 }, None),
