@@ -2,13 +2,15 @@
 //! function, so the bodies are searched as well.
 
 use crate::attributes::is_reader;
-use crate::names::path_of;
 use crate::paths::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_mark, misplaced_mark};
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait, ItemType, Macro, Path, Stmt, UseTree};
+use syn::{
+    Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait, ItemType, Macro, Path, Stmt, Type, TypeParen,
+    TypeReference, UseTree,
+};
 
 /// What the items without an attribute of the language contain, at any depth.
 #[derive(Default)]
@@ -47,7 +49,7 @@ impl Collector<'_> {
     /// of these local items may give another meaning.
     fn refuse_local_names(&mut self, first: usize, scope: LocalScope, items: &[&Item]) {
         for item in &self.plain.impls[first..] {
-            let paths = path_of(&item.self_ty).into_iter().chain(item.trait_.as_ref().map(|(path, _)| path));
+            let paths = path_in(&item.self_ty).into_iter().chain(item.trait_.as_ref().map(|(path, _)| path));
             for name in paths.filter(|path| path.leading_colon.is_none()).filter_map(|path| Some(&path.segments.first()?.ident)) {
                 let is_relative = scope == LocalScope::Module && (name == "self" || name == "super");
                 if is_relative || items.iter().any(|item| may_rebind(item, name)) && !items.iter().any(|item| declares_new_type(item, name))
@@ -117,6 +119,15 @@ impl<'ast> Visit<'ast> for Collector<'_> {
                 undecided.into_iter().for_each(|error| self.errors.push(error));
             }
         }
+    }
+}
+
+/// The path of a type, behind references and parentheses.
+fn path_in(ty: &Type) -> Option<&Path> {
+    match ty {
+        Type::Path(ty) => Some(&ty.path),
+        Type::Reference(TypeReference { elem, .. }) | Type::Paren(TypeParen { elem, .. }) => path_in(elem),
+        _ => None,
     }
 }
 

@@ -15,7 +15,7 @@ use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
 use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
 use heardof_syntax::mentions::{Constructor, Mentions};
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{FnArg, Path, Signature};
 
@@ -187,9 +187,9 @@ fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
 /// The user's structs and enums that the functions of an item build or match, unless their type arguments are left to inference.
 pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
-    let paths: HashSet<Path> = constructed_types(&entry.mentions).filter(|path| !is_parameter(&entry.mentions, path)).collect();
-    let is_users = |path: &&Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
-    paths.iter().filter(is_users).filter_map(|path| world.quietly(|| world.named(path, &scope))).collect()
+    let paths = constructed_types(&entry.mentions).filter(|path| !is_parameter(&entry.mentions, path));
+    let is_users = |path: &Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
+    paths.filter(is_users).filter_map(|path| world.quietly(|| world.named(&path, &scope))).collect()
 }
 
 /// Checks that the structs and enums which the functions name are those that the algorithm knows by these names.

@@ -11,6 +11,7 @@ use crate::hash::States;
 use crate::joint::Numbered;
 use crate::judge::Judge;
 use crate::step::Stepper;
+use heardof_core::ir::transfer::forwarding_terminates;
 
 /// The most states that are searched for a good phase from one state.
 const MAX_SEARCHED_STATES: usize = 10_000;
@@ -66,7 +67,7 @@ pub(super) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, 
         outputs.peek().is_some() && outputs.all(|value| matches!(value, Some(heardof_core::Datum::Option(Some(_)))))
     };
     let halted = (0..stepper.set.n).filter(|p| (active | stepper.set.fault.byzantine) >> p & 1 == 0);
-    let helps = stepper.set.text.program().is_ok_and(|program| program.typed().forwarding_terminates());
+    let helps = stepper.set.text.program().is_ok_and(|program| forwarding_terminates(program.typed()));
     Ok(helps && halted.into_iter().any(settled))
 }
 

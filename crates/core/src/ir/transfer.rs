@@ -112,8 +112,14 @@ pub fn passes_on(algorithm: &Algorithm) -> bool {
     Typed::new(algorithm).is_ok_and(|typed| forwards_outputs(&typed))
 }
 
+/// Whether the commands forward the outputs of a finished process, and a process that receives them has terminated. **No stable API.**
+#[doc(hidden)]
+pub fn forwarding_terminates(typed: &Typed) -> bool {
+    *typed.forwarding_terminates.get_or_init(|| forwards_outputs(typed) && typed.outputs_decide_termination())
+}
+
 /// [`passes_on`] for a typed program.
-pub(super) fn forwards_outputs(typed: &Typed) -> bool {
+fn forwards_outputs(typed: &Typed) -> bool {
     let with = Reading::new(typed);
     let without = Reading { unequal: BTreeSet::new(), ..with.clone() };
     let mut claims = typed.specs.iter().filter(|spec| is_claim(&spec.kind));

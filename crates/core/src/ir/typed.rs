@@ -69,8 +69,8 @@ pub struct Typed {
     /// The sorts of all literals and arithmetic results.
     pub numbers: BTreeSet<Sort>,
     structs: BTreeMap<String, Sort>,
-    /// The checker asks for it in every state.
-    forwarding_terminates: OnceLock<bool>,
+    /// Cached, because the checker asks for it in every state.
+    pub(super) forwarding_terminates: OnceLock<bool>,
 }
 
 /// A function.
@@ -164,14 +164,9 @@ impl Typed {
         self.reachable(roots).into_iter().any(|body| body.any(&|e| matches!(e.node, Node::Construct(found, ..) if found == constructor)))
     }
 
-    /// Whether the commands forward the outputs of a finished process, and a process that receives them has terminated.
-    pub fn forwarding_terminates(&self) -> bool {
-        *self.forwarding_terminates.get_or_init(|| super::transfer::forwards_outputs(self) && self.outputs_decide_termination())
-    }
-
     /// Whether a process that adopts the outputs of another has terminated: `#[termination]` reads no other field of the state,
     /// and uses a process only to look it up in the system.
-    fn outputs_decide_termination(&self) -> bool {
+    pub(super) fn outputs_decide_termination(&self) -> bool {
         let is_output = |name: &str| self.source.fields.iter().any(|field| field.output && field.name == name);
         let is_state = |ty: &Ty| self.sort(ty).as_ref() == Some(&self.source.state);
         let names_other_field = |pattern: &Pattern| names_field(pattern, &Ty::of(&self.source.state), &|name| !is_output(name));

@@ -19,6 +19,7 @@ use crate::requirement::Subject;
 use crate::term::linear::linear;
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::transfer::forwarding_terminates;
 
 /// When a predicate has its best chance.
 enum Best {
@@ -130,7 +131,7 @@ impl Assembly<'_> {
                 None => return Ok(None),
             }
         }
-        let helps = self.algorithm.forwarding_terminates();
+        let helps = forwarding_terminates(self.algorithm);
         Ok((helps && !there.is_empty()).then(|| self.world.terms.and(there)))
     }
 }
