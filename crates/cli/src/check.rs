@@ -199,7 +199,7 @@ pub fn check(registry: &Registry, args: &args::Check, unbounded: Unbounded) -> R
         if let Some(why) = entry.missing_text() {
             return Err(Failure::usage(why));
         }
-        let scheduled = crate::derived::scheduled(entry)?;
+        let scheduled = entry.scheduled()?;
         let entry = scheduled.as_ref().unwrap_or(entry);
         let (one, figures) =
             if args.induction { check_induction(entry, args, &mut page)? } else { check_one(entry, args, unbounded, &mut page)? };

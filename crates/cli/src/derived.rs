@@ -1,4 +1,4 @@
-//! The algorithms as a command works on them: with the parameters that `--param` fixes, or with their coordinators as parameters.
+//! The algorithms as `prove`, `certify` and `simulate` work on them: with the parameters that `--param` fixes.
 //!
 //! Example: `prove --param f=1` proves the algorithm with one more `#[resilience]` function, `parameters.f == 1`. So the assumption is
 //! listed, cross-checked and certified like any other, and a certificate that needs it is rejected without it.
@@ -24,12 +24,6 @@ pub fn for_proof(entries: &[&Entry], given: &[String]) -> Result<Vec<Entry>, Fai
 /// The `derived` entries if there are some, else the original ones.
 pub fn or_original<'a>(derived: &'a [Entry], entries: Vec<&'a Entry>) -> Vec<&'a Entry> {
     if derived.is_empty() { entries } else { derived.iter().collect() }
-}
-
-/// What `check` explores instead of `entry` if its coordinator is arbitrary.
-pub fn scheduled(entry: &Entry) -> Result<Option<Entry>, Failure> {
-    let machine = heardof_check::coordinators::scheduled(entry.machine.algorithm());
-    Ok(machine.map_err(|error| Failure::usage(format!("{}: {error}", entry.name)))?.map(|machine| entry.derive(machine, vec![])))
 }
 
 /// The field `fixed_parameters` of `--json`.

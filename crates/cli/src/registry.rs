@@ -76,6 +76,12 @@ impl Entry {
         }
     }
 
+    /// What `check` explores instead if the coordinator is arbitrary.
+    pub(crate) fn scheduled(&self) -> Result<Option<Entry>, Failure> {
+        let machine = heardof_check::coordinators::scheduled(self.machine.algorithm());
+        Ok(machine.map_err(|error| Failure::usage(format!("{}: {error}", self.name)))?.map(|machine| self.derive(machine, vec![])))
+    }
+
     /// The parameters that `--param` has fixed for `prove`, `certify` or `simulate`.
     pub(crate) fn fixed(&self) -> &[(String, Datum)] {
         self.derived.as_ref().map_or(&[], |derived| &derived.fixed)
