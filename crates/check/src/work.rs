@@ -1,13 +1,14 @@
 //! Counts the work of a search, so that its budget ends at the same point on every machine.
 //!
 //! One unit is about a nanosecond of a release build. The engine spends a fixed amount whenever a loop polls its signals, and
-//! [`Metered`] spends an amount for each call of the algorithm that grows with the size of the values.
+//! [`Metered`] spends an amount for each call of the algorithm that grows with the size of the values, and of the formula.
 //!
 //! Example: `update` costs about twice as much on a state with two logs of four entries as on a state with three scalars.
 
 use heardof_core::ir::Algorithm;
-use heardof_core::machine::{Machine, Moment, Stuck, Subject};
+use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
+use heardof_core::typed::{Effects, Expr, Function, Node, Typed};
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Progress};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -23,6 +24,12 @@ const CALL: u64 = 1_000;
 
 /// One scalar or container in the arguments of a call.
 const NODE: u64 = 70;
+
+/// One operation of a formula. It is low because `&&`, `||` and quantifiers skip most operations.
+const OPERATION: u64 = 2;
+
+/// No formula counts for more operations.
+const MAX_OPERATIONS: u64 = 1 << 20;
 
 /// Generating a successor and looking it up.
 const SUCCESSOR: u64 = 100;
@@ -67,11 +74,22 @@ impl Meter {
 
 /// A machine whose calls count as work.
 pub(crate) struct Metered<'a> {
-    pub(crate) machine: &'a dyn Machine,
-    pub(crate) meter: &'a Meter,
+    machine: &'a dyn Machine,
+    meter: &'a Meter,
+    /// For each specification function: the work for its formula.
+    formulas: Vec<u64>,
 }
 
-impl Metered<'_> {
+impl<'a> Metered<'a> {
+    /// For systems of `n` processes. `text` is the algorithm of `machine`.
+    pub(crate) fn new(machine: &'a dyn Machine, text: &Interpreted, n: usize, meter: &'a Meter) -> Self {
+        let formulas = text.program().map_or(vec![], |program| {
+            let (typed, mut helpers) = (program.typed(), vec![]);
+            typed.specs.iter().map(|spec| OPERATION * operations(typed, &spec.function, n as u64, &mut helpers)).collect()
+        });
+        Metered { machine, meter, formulas }
+    }
+
     fn call<'d>(&self, arguments: impl IntoIterator<Item = &'d Datum>) {
         self.meter.spend(CALL + NODE * arguments.into_iter().map(nodes).sum::<u64>());
     }
@@ -110,12 +128,34 @@ impl Machine for Metered<'_> {
         self.machine.ready(k, state, mailbox, at)
     }
     fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
+        self.meter.spend(self.formulas.get(spec).copied().unwrap_or(0));
         match of {
             Subject::State(system) | Subject::StateHeard(system, _) | Subject::Step(_, system) => self.call(&system.now),
             Subject::Heard(_) | Subject::HeardTwice(..) | Subject::Size(..) => self.call([]),
         }
         self.machine.holds(spec, of)
     }
+}
+
+/// The operations of `function` if every quantifier visits all `n` processes. `known` has the result for the helpers so far.
+fn operations<'t>(typed: &'t Typed, function: &'t Function, n: u64, known: &mut Vec<(&'t Function, u64)>) -> u64 {
+    fn of<'t>(typed: &'t Typed, e: &Expr, n: u64, known: &mut Vec<(&'t Function, u64)>) -> u64 {
+        let inner: u64 = e.children().into_iter().map(|child| of(typed, child, n, known)).sum();
+        let all = match &e.node {
+            Node::Call(callee, _) => inner + operations(typed, typed.function(*callee), n, known),
+            Node::Builtin(op, args) if op.effects().contains(Effects::QUANTIFIES) => {
+                inner * n.pow(args.iter().filter_map(Expr::closure).map(|closure| closure.params.len() as u32).max().unwrap_or(0))
+            }
+            _ => inner,
+        };
+        (all + 1).min(MAX_OPERATIONS)
+    }
+    if let Some((_, count)) = known.iter().find(|(other, _)| std::ptr::eq(*other, function)) {
+        return *count;
+    }
+    let count = function.body.as_ref().map_or(0, |body| of(typed, body, n, known));
+    known.push((function, count));
+    count
 }
 
 fn nodes(value: &Datum) -> u64 {

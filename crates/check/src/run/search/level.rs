@@ -38,7 +38,7 @@ pub(super) fn foldable(batch: Batch<'_>, n: usize) -> Option<usize> {
 pub(super) fn level(batch: Batch<'_>, monitor: Monitor<'_>, n: usize, depth: Depth, cap: Option<u64>) -> Result<Level, CheckError> {
     let (a, meter) = (batch.machine.algorithm(), Meter::new(cap.unwrap_or(u64::MAX)));
     let (metered, mut options) =
-        (Metered { machine: batch.machine, meter: &meter }, Options { limit_asked: None, ..batch.options.clone() });
+        (Metered::new(batch.machine, batch.text, n, &meter), Options { limit_asked: None, ..batch.options.clone() });
     let (outer, mut batch, folded) = (batch.signals, batch, foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))));
     if cap.is_some() {
         (batch.machine, batch.signals, options.threads) = (&metered, Signals { meter: Some(&meter), ..outer }, 1);

@@ -30,7 +30,7 @@ pub(super) struct Episode {
 pub(super) fn episode(batch: Batch<'_>, n: usize, phases: usize, quota: u64, random: &mut Random) -> Result<Option<Episode>, CheckError> {
     // The limit only ends a single round that is too large. Shrinking may exceed the quota.
     let meter = Meter::new(quota.saturating_mul(2).saturating_add(crate::work::PER_SECOND));
-    let machine = &Metered { machine: batch.machine, meter: &meter };
+    let machine = &Metered::new(batch.machine, batch.text, n, &meter);
     let (a, metered) = (batch.machine.algorithm(), Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch });
     let Some(size) = system(metered, n, phases, random)? else { return Ok(None) };
     let values = match values_of("inputs", &a.input, &batch.options.bounds(n, size.phases)) {
