@@ -24,7 +24,7 @@ impl Walker<'_, '_> {
                 }
             }
             // First all processes idle, then single ones.
-            for idle in [0..n].into_iter().chain((0..n).map(|p| p..p + 1)) {
+            for idle in std::iter::once(0..n).chain((0..n).map(|p| p..p + 1)) {
                 for round in (0..best.moves.len()).rev() {
                     let changes = |rows: &[Vec<u32>]| rows[0][idle.clone()] != rows[1][idle.clone()];
                     if self.meter.spent() >= until || !best.rows.get(round..round + 2).is_some_and(changes) {

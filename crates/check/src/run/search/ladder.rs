@@ -9,6 +9,9 @@ pub(super) const MAX_PHASES: usize = 256;
 /// The estimated factor between the costs of neighbouring sizes or depths, until one is measured.
 pub(super) const GROWTH: u64 = 8;
 
+/// A probe may cost so many times the level before it.
+const PROBE_FACTOR: u64 = 3;
+
 /// The extent of an exhaustive check. A larger one includes a smaller one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Depth {
@@ -33,6 +36,8 @@ pub(super) struct Ladder {
     /// The phases and the cost of the last bounded check that was finished.
     last: Option<(usize, u64)>,
     bounded: Option<Plan>,
+    /// The work for a probe of `bounded`, until it has been tried.
+    probe: Option<u64>,
     /// The estimate for the fixpoint, if it is worth a try.
     fixpoint: Option<u64>,
     pub(super) finished: Option<Depth>,
@@ -43,7 +48,7 @@ pub(super) struct Ladder {
 impl Ladder {
     /// A ladder without a plan.
     pub(super) fn new(base: Depth, max_phases: usize) -> Ladder {
-        Ladder { base, max_phases, last: None, bounded: None, fixpoint: None, finished: None, spent: 0 }
+        Ladder { base, max_phases, last: None, bounded: None, probe: None, fixpoint: None, finished: None, spent: 0 }
     }
 
     /// Plans a check, unless one of its kind is planned or it adds nothing.
@@ -57,6 +62,12 @@ impl Ladder {
 
     pub(super) fn plans(&self) -> impl Iterator<Item = Plan> + use<> {
         self.bounded.into_iter().chain(self.fixpoint.map(|estimate| Plan { depth: Depth::Fixpoint, estimate }))
+    }
+
+    /// The work for a *probe*: a first try of `plan` that is not expected to finish. It covers the first rounds of the next phase, or
+    /// the first initial configurations, at a fraction of the cost.
+    pub(super) fn probe(&self, plan: Plan) -> Option<u64> {
+        self.probe.filter(|probe| Some(plan) == self.bounded && self.has_base() && *probe < plan.estimate)
     }
 
     pub(super) fn has_base(&self) -> bool {
@@ -82,7 +93,7 @@ impl Ladder {
             Some((step @ 2.., factor @ GROWTH..)) => (step / 2, factor.isqrt() + 1),
             Some((step, factor)) => (step, factor),
         };
-        self.last = Some((phases, cost));
+        (self.last, self.probe) = (Some((phases, cost)), Some(cost.saturating_mul(PROBE_FACTOR)));
         let limit = match self.base {
             Depth::Phases(base) if phases < base => base,
             _ => self.max_phases,
@@ -101,8 +112,10 @@ impl Ladder {
                     self.offer(shallower);
                 }
             }
-            Depth::Phases(phases) if phases > next => self.bounded = Some(shallower),
-            Depth::Phases(_) => self.bounded = retry.map(|estimate| Plan { depth, estimate }),
+            Depth::Phases(phases) => {
+                self.probe = None;
+                self.bounded = if phases > next { Some(shallower) } else { retry.map(|estimate| Plan { depth, estimate }) };
+            }
         }
     }
 }

@@ -23,6 +23,9 @@ const WORK_BEFORE_WALKS: u64 = PER_SECOND / 5;
 /// The least work after which a level is given up, unless the budget is small.
 const MIN_CAP: u64 = PER_SECOND / 10;
 
+/// A level is expensive if its estimate exceeds this part of the budget.
+const EXPENSIVE: u64 = 6;
+
 /// The least and the most work of an episode of walks.
 const QUOTA: (u64, u64) = (PER_SECOND / 100, PER_SECOND);
 
@@ -86,6 +89,9 @@ impl Schedule<'_> {
             let (plan, cap) = match self.tracks[k].ladder.base {
                 depth if is_required && self.tracks[k].ladder.spent >= 2 * MIN_CAP => (Plan { depth, estimate: budget / 3 }, None),
                 _ if is_required => (plan, Some(MIN_CAP)),
+                _ if self.probe(k, plan).is_some() => {
+                    (Plan { estimate: self.cost(k, plan), ..plan }, Some(self.cost(k, plan).min(available)))
+                }
                 _ => (plan, Some(if cap > available / 2 { available } else { cap })),
             };
             let planned = exhaustive + plan.estimate.min(available) / 2;
@@ -116,6 +122,16 @@ impl Schedule<'_> {
         is_named && !track.ladder.has_base() && track.too_large.is_none()
     }
 
+    /// The work for a probe of `plan`, if the level is so expensive that it might never get its turn.
+    fn probe(&self, k: usize, plan: Plan) -> Option<u64> {
+        self.tracks[k].ladder.probe(plan).filter(|_| plan.estimate > self.search.work / EXPENSIVE)
+    }
+
+    /// The expected work for the next try of `plan`.
+    fn cost(&self, k: usize, plan: Plan) -> u64 {
+        self.probe(k, plan).unwrap_or(plan.estimate)
+    }
+
     /// The next level, unless it is hopeless with the work that is `available`.
     fn cheapest(&self, available: u64) -> Option<(usize, Plan)> {
         let plans = || self.tracks.iter().enumerate().flat_map(|(k, track)| track.ladder.plans().map(move |plan| (k, plan)));
@@ -125,19 +141,19 @@ impl Schedule<'_> {
                 _ if *is_default && !ladder.has_base() && (*n <= 4 || plan.estimate <= 2 * MIN_CAP) => 1,
                 // Most deep bugs show with three or four processes, and not with fewer.
                 1 => 64,
-                2 => 8,
+                2 => 16,
                 3 | 4 => 2,
                 _ => 6,
             };
             // A counter that grows for ever has no fixpoint.
             let is_doubtful = plan.depth == Depth::Fixpoint && ladder.base != Depth::Fixpoint;
             // Many cheap levels add up, but an expensive failure must not block a cheap level.
-            let earlier = ladder.spent.min(plan.estimate.saturating_mul(4));
-            earlier.saturating_add(plan.estimate).saturating_mul(if is_doubtful { 2 * penalty } else { penalty })
+            let cost = self.cost(*k, *plan);
+            ladder.spent.min(cost.saturating_mul(4)).saturating_add(cost).saturating_mul(if is_doubtful { 2 * penalty } else { penalty })
         };
         let required = plans().filter(|(k, _)| self.is_required(&self.tracks[*k])).min_by_key(priority);
         // A level that is not finished still finds the violations within the states that it visits.
-        required.or(plans().min_by_key(priority).filter(|(_, plan)| available > 0 && plan.estimate / 3 <= available))
+        required.or(plans().min_by_key(priority).filter(|(k, plan)| available > 0 && self.cost(*k, *plan) / 3 <= available))
     }
 
     fn level(&self, k: usize, depth: Depth, cap: Option<u64>, hurry: bool) -> Result<Level, CheckError> {
