@@ -30,9 +30,10 @@ const SOURCES: [(&str, usize); 12] = [
 ];
 
 fn read(source: &str) -> Interpreted {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let (path, problems) =
-        (Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(source), include_str!("../../../heardof/src/problems.rs"));
-    let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), problems).expect("the file exists");
+        (root.join(source), std::fs::read_to_string(root.join("crates/heardof/src/problems.rs")).expect("the file exists"));
+    let mut reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), &problems).expect("the file exists");
     Interpreted::new(reading.algorithms.remove(0).algorithm)
 }
 
