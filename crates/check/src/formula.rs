@@ -4,6 +4,7 @@
 //! becomes two conjuncts: one that reads a single process ([`Reads::One`]) and one that reads a process and the coordinator
 //! ([`Reads::Leader`]). Each is a table over local states. `anchored` counts, so it stays whole.
 
+use crate::footprint::Footprint;
 use crate::inline::{self, inlined, quantified};
 use heardof_core::Program;
 use heardof_core::ir::{Op, Speaks};
@@ -21,9 +22,11 @@ pub struct Conjunct {
     pub reads: Reads,
     /// The formula: for `One`, `Leader` and `Two` the body of the quantifier, as a function of its processes.
     pub body: Fragment,
+    /// What `body` depends on.
+    pub footprint: Footprint,
     /// For `Whole` formulas of the form `s.forall(|i| ..) || ..`: the body of that quantifier, if it reads only s[i]. If it holds for
     /// every process, the rest need not be evaluated.
-    pub unless: Option<Fragment>,
+    pub unless: Option<(Fragment, Footprint)>,
     /// The quantified formula, if its body reads the initial state of another process than its own.
     whole_if_firsts_vary: Option<Fragment>,
 }
@@ -32,7 +35,7 @@ impl Conjunct {
     /// From now on the initial states differ from state to state, so a table over local states cannot depend on those of others.
     pub fn firsts_vary(&mut self) {
         if let Some(whole) = self.whole_if_firsts_vary.take() {
-            (self.reads, self.body) = (Reads::Whole, whole);
+            (self.reads, self.body, self.footprint) = (Reads::Whole, whole, Footprint::EVERYTHING);
         }
     }
 }
@@ -54,6 +57,7 @@ pub enum Reads {
 pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
     let Ok(body) = &function.body else { return vec![] };
     let compile = |vars: &[Variable], e: &Expr| Fragment::new(program, Speaks::State, &function.params, vars, e);
+    let footprint = |vars: &[Variable], e: &Expr| Footprint::of(program.typed(), e, vars);
     let mut out = vec![];
     for part in inline::conjuncts(&inlined(program.typed(), body)) {
         let local = universal(part).and_then(|(vars, body)| {
@@ -63,6 +67,7 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
                 Some(Conjunct {
                     reads,
                     body: compile(&vars, body),
+                    footprint: footprint(&vars, body),
                     unless: None,
                     whole_if_firsts_vary: body.any(&is_other).then(|| compile(&[], part)),
                 })
@@ -70,22 +75,29 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
             inline::conjuncts(body).into_iter().map(conjunct).collect::<Option<Vec<_>>>()
         });
         out.extend(local.unwrap_or_else(|| {
-            let unless = unless(part).map(|(vars, body)| compile(&vars, body));
-            vec![Conjunct { reads: Reads::Whole, body: compile(&[], part), unless, whole_if_firsts_vary: None }]
+            let unless = unless(part).map(|(vars, body)| (compile(&vars, body), footprint(&vars, body)));
+            vec![Conjunct {
+                reads: Reads::Whole,
+                body: compile(&[], part),
+                footprint: footprint(&[], part),
+                unless,
+                whole_if_firsts_vary: None,
+            }]
         }));
     }
     out
 }
 
 /// For a function over two states of the form `new.forall(|i| body)`, where `body` reads only old[i] and new[i]: the body.
-pub fn each_process(program: &Program, function: &Function) -> Option<Fragment> {
+pub fn each_process(program: &Program, function: &Function) -> Option<(Fragment, Footprint)> {
     let formula = inlined(program.typed(), function.body.as_ref().ok()?);
     let (vars, body) = universal(&formula).filter(|(vars, _)| vars.len() == 1)?;
     let is_foreign = |e: &Expr| match &e.node {
         Node::Index(_, process) => !is_one_of(process, &vars),
         node => !FIXED.contains(node.own_effects()),
     };
-    (!body.any(&is_foreign)).then(|| Fragment::new(program, Speaks::Step, &function.params, &vars, body))
+    let compile = || Fragment::new(program, Speaks::Step, &function.params, &vars, body);
+    (!body.any(&is_foreign)).then(|| (compile(), Footprint::of(program.typed(), body, &vars)))
 }
 
 /// Whether a function over one state depends on the phase and the multiset of local states alone.

@@ -1,6 +1,6 @@
 //! Hash tables with a fixed, fast hasher, so that every run visits states in the same order.
 
-use std::hash::{BuildHasherDefault, Hasher};
+use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 /// The multiply-and-rotate hash of short integer keys. Not for keys an enemy chooses.
 #[derive(Clone, Copy, Default)]
@@ -10,10 +10,10 @@ const MIX: u64 = 0x517c_c1b7_2722_0a95;
 
 impl Hasher for Fast {
     fn write(&mut self, bytes: &[u8]) {
-        for chunk in bytes.chunks(8) {
-            let mut word = [0; 8];
-            word[..chunk.len()].copy_from_slice(chunk);
-            self.write_u64(u64::from_le_bytes(word));
+        let (words, rest) = bytes.as_chunks::<8>();
+        words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
+        if !rest.is_empty() {
+            self.write_u64(rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
     }
     fn write_u8(&mut self, v: u8) {
@@ -26,7 +26,7 @@ impl Hasher for Fast {
         self.write_u64(u64::from(v));
     }
     fn write_u64(&mut self, v: u64) {
-        self.0 = (self.0.rotate_left(5) ^ v).wrapping_mul(MIX);
+        self.0 = (self.0.rotate_left(26) ^ v).wrapping_mul(MIX);
     }
     fn write_usize(&mut self, v: usize) {
         self.write_u64(v as u64);
@@ -40,95 +40,135 @@ impl Hasher for Fast {
 #[expect(clippy::disallowed_types, reason = "only the default hasher is random")]
 pub type FastMap<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fast>>;
 
+/// An open-addressing index of items that are numbered from 0 and stored elsewhere. A bucket holds 32 bits of the hash and the number
+/// plus one, so that neither a collision nor growth reads an item.
+struct Index {
+    buckets: Vec<u64>,
+    len: usize,
+}
+
+impl Default for Index {
+    fn default() -> Self {
+        Index { buckets: vec![0; 16], len: 0 }
+    }
+}
+
+impl Index {
+    /// The first bucket to probe. It comes from the high bits, so growth writes the new table almost in order.
+    #[inline]
+    fn home(&self, hash: u64) -> usize {
+        (((hash >> 32) * self.buckets.len() as u64) >> 32) as usize
+    }
+
+    /// The number of the item with this hash that satisfies `is_it`, or else the bucket for it.
+    #[inline]
+    fn find(&self, hash: u64, is_it: impl Fn(usize) -> bool) -> Result<usize, usize> {
+        let mut place = self.home(hash);
+        loop {
+            match self.buckets[place] {
+                0 => return Err(place),
+                bucket if (bucket ^ hash) >> 32 == 0 && is_it(bucket as u32 as usize - 1) => return Ok(bucket as u32 as usize - 1),
+                _ => place = (place + 1) & (self.buckets.len() - 1),
+            }
+        }
+    }
+
+    /// Adds the next item at the bucket that `find` returned, and returns its number.
+    #[inline]
+    fn add(&mut self, place: usize, hash: u64) -> usize {
+        self.len += 1;
+        assert!(self.len < 1 << 31, "fewer than 2^31 items fit into memory");
+        self.buckets[place] = hash >> 32 << 32 | self.len as u64;
+        if 4 * self.len > 3 * self.buckets.len() {
+            self.grow();
+        }
+        self.len - 1
+    }
+
+    fn grow(&mut self) {
+        let larger = vec![0; 2 * self.buckets.len()];
+        for bucket in std::mem::replace(&mut self.buckets, larger).into_iter().filter(|bucket| *bucket != 0) {
+            let (Ok(place) | Err(place)) = self.find(bucket, |_| false);
+            self.buckets[place] = bucket;
+        }
+    }
+}
+
 /// Numbers for values: equal values, equal numbers, in the order of first sight.
 pub struct Interner<T> {
-    numbers: FastMap<T, u32>,
+    index: Index,
     values: Vec<T>,
 }
 
 impl<T> Default for Interner<T> {
     fn default() -> Self {
-        Interner { numbers: FastMap::default(), values: vec![] }
+        Interner { index: Index::default(), values: vec![] }
     }
 }
 
-impl<T: Clone + Eq + std::hash::Hash> Interner<T> {
+impl<T: Eq + Hash> Interner<T> {
     /// The number of `value`.
     pub fn number(&mut self, value: T) -> u32 {
-        if let Some(k) = self.numbers.get(&value) {
-            return *k;
-        }
-        let k = u32::try_from(self.values.len()).expect("fewer than 2^32 values fit into memory");
-        self.values.push(value.clone());
-        self.numbers.insert(value, k);
-        k
+        let mut hasher = Fast::default();
+        value.hash(&mut hasher);
+        let number = self.index.find(hasher.0, |k| self.values[k] == value).unwrap_or_else(|place| {
+            self.values.push(value);
+            self.index.add(place, hasher.0)
+        });
+        number as u32
     }
     /// The value of a number.
     pub fn value(&self, k: u32) -> &T {
         &self.values[k as usize]
     }
+    /// All values, by their numbers.
+    pub fn values(&self) -> &[T] {
+        &self.values
+    }
 }
 
-/// A set of states, each a row of `width` words, numbered in the order of insertion; open addressing over one arena.
+/// A set of states, each a row of `width` words, numbered in the order of insertion and stored in one arena.
 pub struct States {
     width: usize,
     words: Vec<u32>,
-    buckets: Vec<u32>,
+    index: Index,
 }
 
 impl States {
     /// No state yet.
     pub fn new(width: usize) -> Self {
-        States { width, words: vec![], buckets: vec![0; 1024] }
+        States { width, words: vec![], index: Index::default() }
     }
     /// How many.
     pub fn len(&self) -> usize {
-        self.words.len() / self.width
+        self.index.len
     }
     /// State number `k`.
+    #[inline]
     pub fn row(&self, k: usize) -> &[u32] {
         &self.words[k * self.width..(k + 1) * self.width]
     }
     /// The number of `row`, and whether it is new.
     pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
         debug_assert_eq!(row.len(), self.width);
-        if 2 * (self.len() + 1) > self.buckets.len() {
-            self.grow();
-        }
-        let place = self.find(row);
-        match self.buckets[place] {
-            0 => {
+        match self.find(row) {
+            (_, Ok(k)) => (k, false),
+            (hash, Err(place)) => {
                 self.words.extend_from_slice(row);
-                self.buckets[place] = u32::try_from(self.len()).expect("fewer than 2^32 states fit into memory");
-                (self.len() - 1, true)
+                (self.index.add(place, hash), true)
             }
-            k => (k as usize - 1, false),
         }
     }
     /// The number of `row`, if it is there.
     pub fn get(&self, row: &[u32]) -> Option<usize> {
-        match self.buckets[self.find(row)] {
-            0 => None,
-            k => Some(k as usize - 1),
-        }
+        self.find(row).1.ok()
     }
-    fn find(&self, row: &[u32]) -> usize {
-        let mask = self.buckets.len() - 1;
-        let hash = row.iter().fold(0u64, |h, w| (h.rotate_left(5) ^ u64::from(*w)).wrapping_mul(MIX));
-        let mut place = (hash ^ (hash >> 32)) as usize & mask;
-        // Rows are short: comparing word by word is cheaper than the call that `!=` on slices makes.
-        let differs = |k: u32| self.row(k as usize - 1).iter().zip(row).any(|(a, b)| a != b);
-        while self.buckets[place] != 0 && differs(self.buckets[place]) {
-            place = (place + 1) & mask;
-        }
-        place
-    }
-    fn grow(&mut self) {
-        self.buckets = vec![0; 2 * self.buckets.len()];
-        for k in 0..self.len() {
-            let place = self.find(&self.words[k * self.width..(k + 1) * self.width]);
-            self.buckets[place] = k as u32 + 1;
-        }
+    #[inline]
+    fn find(&self, row: &[u32]) -> (u64, Result<usize, usize>) {
+        let mut hasher = Fast::default();
+        row.iter().for_each(|word| hasher.write_u32(*word));
+        // Rows are short: comparing word by word is cheaper than the call that `==` on slices makes.
+        (hasher.0, self.index.find(hasher.0, |k| self.row(k).iter().zip(row).all(|(a, b)| a == b)))
     }
 }
 

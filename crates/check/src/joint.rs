@@ -9,6 +9,9 @@
 //! {0, 1} all non-empty ones. The two are carried apart only because they leave different choices.
 
 mod product;
+mod shapes;
+
+pub(crate) use shapes::Shapes;
 
 use crate::hash::FastMap;
 use crate::limits::MAX_SUCCESSORS;
@@ -29,6 +32,8 @@ pub struct Numbered {
     pub rule: Rule,
     /// Different for every rule used with one stepper.
     pub number: u32,
+    /// See [`Rule::unguarded`].
+    unguarded: Option<Box<Numbered>>,
     /// For rules on pairs: which choice of a later process goes with a choice of an earlier one.
     pairs: std::cell::RefCell<FastMap<[u64; 5], Rc<Vec<u128>>>>,
     /// For rules of no special shape: the complete assignments that they admit, by number.
@@ -37,8 +42,9 @@ pub struct Numbered {
 
 impl Numbered {
     /// A rule with a number of its own.
-    pub fn new(rule: Rule, number: u32) -> Self {
-        Numbered { rule, number, pairs: Default::default(), wholes: Default::default() }
+    pub fn new(mut rule: Rule, number: u32) -> Self {
+        let unguarded = rule.unguarded.take().map(|rest| Box::new(Numbered::new(*rest, !number)));
+        Numbered { rule, number, unguarded, pairs: Default::default(), wholes: Default::default() }
     }
 }
 
@@ -135,6 +141,7 @@ impl Stepper<'_> {
                 self.blocking(p, s, self.now(row[p.index()])).map_err(at(p))?;
             }
         }
+        let Some(rule) = self.past_guards(s, rule, &view) else { return Ok(Covered::default()) };
         if rule.rule.is_local() && !with_kernel {
             let (seats, covered) = self.seats(s, row, rule, &view)?;
             if covered.products > MAX_SUCCESSORS as u128 && count_multisets(&seats) > MAX_SUCCESSORS as u128 {
@@ -150,9 +157,7 @@ impl Stepper<'_> {
             }
             return Ok(covered);
         }
-        let mut products = 0;
-        let assignments = self.joint(s, row, rule, &view, &mut |outcomes, kernel| {
-            products += 1;
+        self.joint_cached(s, row, rule, &view, &mut |outcomes, kernel| {
             next[..n].copy_from_slice(outcomes);
             if with_kernel {
                 next[n + 1] = kernel as u32;
@@ -160,8 +165,18 @@ impl Stepper<'_> {
             sorted.copy_from_slice(next);
             sort_free(sorted, n, apart, with_kernel);
             emit(next, sorted);
-        })?;
-        Ok(Covered { assignments, products })
+        })
+    }
+
+    /// The rule that remains once the conditions on the state alone have been evaluated; `None` if one of them is false.
+    fn past_guards<'r>(&self, s: &Situation, rule: &'r Numbered, view: &Viewed<'_>) -> Option<&'r Numbered> {
+        let Some(rest) = rule.unguarded.as_deref().filter(|_| self.set.facts.shares_results) else { return Some(rule) };
+        let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
+        match rule.rule.admits_one(self.set.text, view.with(&heard), Pid::new(0), true) {
+            Ok(holds) => holds.then_some(rest),
+            // The complete rule reports the panic if some admitted heard-of set gets that far.
+            Err(_) => Some(rule),
+        }
     }
 
     /// Whether a rule admits that halted processes hear nothing. A condition on each process applies only to active ones; but a predicate
@@ -208,24 +223,25 @@ impl Stepper<'_> {
         rule: &Numbered,
         view: &Viewed<'_>,
         emit: &mut dyn FnMut(&[u32], u64),
-    ) -> Result<u128, Trouble> {
+    ) -> Result<Covered, Trouble> {
         let active: Vec<usize> = (0..self.set.n).filter(|p| s.active >> p & 1 == 1).collect();
         let mut choices = vec![];
         for p in &active {
             choices.push(self.choices(Pid::new(*p), s, row[*p], &rule.rule, rule.number, view).map_err(at(Pid::new(*p)))?);
         }
-        let mut stuck = None;
+        let (mut stuck, mut products) = (None, 0);
         let assignments = self.related(s, row, &active, &choices, rule, view, &mut |outcomes, kernel| match active
             .iter()
             .position(|p| outcomes[*p] == STUCK)
         {
             Some(k) => stuck = stuck.or(Some(k)),
-            None => emit(outcomes, kernel),
+            None => {
+                products += 1;
+                emit(outcomes, kernel);
+            }
         })?;
-        match stuck {
-            Some(k) => going_on(&choices[k]).map(|()| assignments).map_err(at(Pid::new(active[k]))),
-            None => Ok(assignments),
-        }
+        stuck.map_or(Ok(()), |k| going_on(&choices[k]).map_err(at(Pid::new(active[k]))))?;
+        Ok(Covered { assignments, products })
     }
 
     /// The same of these choices; where the rule admits that a process is stuck, it is [`STUCK`].

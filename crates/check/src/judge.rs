@@ -2,19 +2,23 @@
 //!
 //! Worked example: LastVoting's `adopted` reads a process and the coordinator, so its verdict on a state is n look-ups. Agreement reads two
 //! processes: n (n + 1) / 2 look-ups. `anchored` quantifies over values and phases and counts: it is evaluated, once for each multiset of
-//! local states, and not at all where its first alternative, `s.forall(|i| s[i].decision.is_none())`, holds by look-up.
+//! local states, and not at all where its first alternative, `s.forall(|i| s[i].decision.is_none())`, holds by look-up. A key contains
+//! only the [`Footprint`] of its formula: agreement is evaluated once for each pair of decisions.
 
+mod projection;
 mod table;
 
+use crate::footprint::{Fields, Footprint, Scope};
 use crate::formula::{Conjunct, Reads, anonymous, conjuncts, each_process};
 use crate::options::MAX_N;
 use crate::step::Stepper;
 use crate::text::Facts;
-use heardof_core::Pid;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::machine::{Interpreted, Machine, Stuck, Subject};
 use heardof_core::program::Fragment;
-use heardof_core::typed::Effects;
+use heardof_core::typed::{Effects, Function};
+use heardof_core::{Pid, Program};
+use projection::Projections;
 use table::{EVERYBODY, Key, SAME, Verdicts, key};
 
 /// All specification functions of an algorithm, prepared.
@@ -22,7 +26,9 @@ pub struct Judge<'a> {
     algorithm: &'a Algorithm,
     /// For each specification function: its conjuncts, if it speaks of one state and has a text.
     pub parts: Vec<Vec<Conjunct>>,
-    steps: Vec<Option<Fragment>>,
+    steps: Vec<Option<(Fragment, Footprint)>>,
+    /// For each specification function: what all of it depends on.
+    footprints: Vec<Footprint>,
     /// For each specification function: it is or calls native code, so only the machine can evaluate it.
     native: Vec<bool>,
     steps_are_local: bool,
@@ -31,6 +37,9 @@ pub struct Judge<'a> {
     /// For each specification function the number of its first table; then the number of the tables for functions taken together.
     tables: Vec<usize>,
     verdicts: Verdicts,
+    projections: Projections,
+    /// The key of a verdict on a whole formula, kept to reuse its memory.
+    whole_key: Vec<u32>,
     /// Rows come again with the same local states.
     rows_recur: bool,
 }
@@ -40,7 +49,7 @@ pub struct Together {
     /// The functions.
     pub specs: Vec<usize>,
     /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there are such conjuncts.
-    tables: [Option<usize>; 3],
+    tables: [Option<(usize, Footprint)>; 3],
     /// The functions with conjuncts that read more.
     whole: Vec<usize>,
 }
@@ -58,7 +67,8 @@ fn place(reads: Reads) -> Option<usize> {
 /// Where verdicts on a row are kept, and what they depend on besides its words.
 #[derive(Clone, Copy)]
 pub struct VerdictKey {
-    page: usize,
+    /// The page of each [`Scope`].
+    pages: [usize; 3],
     apart: u64,
     /// The processes that specifications speak of: those that follow the text.
     following: u64,
@@ -66,13 +76,25 @@ pub struct VerdictKey {
 
 impl VerdictKey {
     fn processes(self) -> impl Iterator<Item = usize> {
-        (0..MAX_N).filter(move |p| self.following >> p & 1 == 1)
+        let mut rest = self.following;
+        std::iter::from_fn(move || {
+            let p = (rest != 0).then(|| rest.trailing_zeros() as usize)?;
+            rest &= rest - 1;
+            Some(p)
+        })
+    }
+    fn page(self, scope: Scope) -> usize {
+        self.pages[scope as usize]
     }
     fn class(self, p: usize) -> u32 {
         if self.apart >> p & 1 == 1 { p as u32 } else { EVERYBODY }
     }
     fn classes(self, p: usize, q: usize) -> (u32, u32) {
         (self.class(p), if p == q { SAME } else { self.class(q) })
+    }
+    /// The page and the key of a verdict of `table` on processes of these classes, whose words are already projected.
+    fn locate(self, table: usize, scope: Scope, classes: (u32, u32), words: (u32, u32)) -> (usize, Key) {
+        (self.page(scope), key(table, if scope == Scope::Fields { (0, 0) } else { classes }, words))
     }
 }
 
@@ -93,6 +115,10 @@ impl<'a> Judge<'a> {
             native.push(function.is_none());
             nameless.push(function.is_some_and(|(_, f)| anonymous(f)));
         }
+        let footprint = |k: usize| {
+            let of = |(program, f): (&Program, &Function)| Some(Footprint::of(program.typed(), f.body.as_ref().ok()?, &[]));
+            readable(k).and_then(of).unwrap_or(Footprint::EVERYTHING)
+        };
         // Two tables for each conjunct: itself, and its first alternative.
         let mut tables = vec![0];
         for parts in &parts {
@@ -102,11 +128,14 @@ impl<'a> Judge<'a> {
             algorithm: a,
             parts,
             steps,
+            footprints: (0..a.specs.len()).map(footprint).collect(),
             native,
             steps_are_local,
             anonymous: nameless,
             tables,
             verdicts: Verdicts::default(),
+            projections: Projections::default(),
+            whole_key: vec![],
             rows_recur: true,
         }
     }
@@ -166,24 +195,80 @@ impl<'a> Judge<'a> {
 
     /// These functions, due before round `k`, taken together. There is one set of functions for each round.
     pub fn together(&self, k: usize, specs: Vec<usize>) -> Together {
-        let parts = |spec: &usize| self.parts[*spec].iter().map(|c| place(c.reads));
         let after_all = self.tables[self.parts.len()] + 1;
-        let table = |n: usize| specs.iter().flat_map(parts).any(|place| place == Some(n)).then_some(after_all + 3 * k + n);
-        let tables = [table(0), table(1), table(2)];
+        let table = |n: usize| {
+            let parts = specs.iter().flat_map(|spec| &self.parts[*spec]).filter(|part| place(part.reads) == Some(n));
+            Some((after_all + 3 * k + n, parts.map(|part| part.footprint).reduce(Footprint::union)?))
+        };
+        let tables = [table(0), table(1), table(2).map(|(table, footprint)| (table, footprint.both_ways()))];
         let whole = specs.iter().copied().filter(|spec| self.is_whole(*spec)).collect();
         Together { specs, tables, whole }
     }
 
     /// Where the verdicts on the rows of a round are kept.
     pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
-        Ok(VerdictKey { page: self.verdicts.page(round), apart: stepper.told_apart(round)?, following: following(stepper) })
+        Ok(VerdictKey { pages: self.verdicts.pages(round), apart: stepper.told_apart(round)?, following: following(stepper) })
+    }
+
+    /// The page and the key of a verdict of `table` on processes of these classes and words.
+    #[inline]
+    fn locate(
+        &mut self,
+        stepper: &Stepper<'_>,
+        page: VerdictKey,
+        (table, footprint): (usize, Footprint),
+        classes: (u32, u32),
+        (first, second): (u32, Option<u32>),
+    ) -> (usize, Key) {
+        let Footprint { fields, scope } = usable(stepper, footprint);
+        let first = self.projections.number(stepper, fields[0], first);
+        let second = second.map_or(0, |word| self.projections.number(stepper, fields[1], word));
+        page.locate(table, scope, classes, (first, second))
+    }
+
+    /// Evaluates a function on one row or two as a whole, unless its verdict is cached.
+    fn machine_holds(
+        &mut self,
+        stepper: &Stepper<'_>,
+        spec: usize,
+        old: &[u32],
+        new: Option<&[u32]>,
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
+        let evaluate = || {
+            let (old, new) = (stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)));
+            stepper.set.machine.holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
+        };
+        let (facts, n) = (stepper.set.facts, stepper.set.n);
+        let Footprint { fields: [fields, _], scope } = usable(stepper, self.footprints[spec]);
+        let is_projected = fields != Fields::ALL;
+        let is_nameless = new.is_none() && self.anonymous[spec] && facts.asymmetric.is_none() && !facts.uses_kernel;
+        if !(is_projected || is_nameless && self.rows_recur) {
+            return evaluate();
+        }
+        let key = &mut self.whole_key;
+        key.clear();
+        for row in std::iter::once(old).chain(new) {
+            let is_byzantine = |p: usize| stepper.set.fault.byzantine >> p & 1 == 1;
+            key.extend((0..n).map(|p| if is_byzantine(p) { u32::MAX } else { self.projections.number(stepper, fields, row[p]) }));
+            if is_nameless {
+                key.sort_unstable();
+            }
+            match scope {
+                Scope::Fields => {}
+                _ if is_nameless => key.push((stepper.round(row) / stepper.rounds) as u32),
+                _ => key.extend_from_slice(&row[n..]),
+            }
+        }
+        key.extend((scope == Scope::Everything).then(|| self.verdicts.firsts()));
+        self.verdicts.whole(spec, key, evaluate)
     }
 
     /// Whether a function over one state holds in `row`.
     pub fn holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
         if self.is_whole(spec) {
             return Ok(self.spared(stepper, spec, row, firsts)? && self.others_hold(stepper, spec, row, firsts)?
-                || self.whole_holds(stepper, spec, row, firsts)?);
+                || self.machine_holds(stepper, spec, row, None, firsts)?);
         }
         self.others_hold(stepper, spec, row, firsts)
     }
@@ -198,56 +283,49 @@ impl<'a> Judge<'a> {
         Ok(true)
     }
 
-    /// Evaluates a function over one state, where that was not done before for the same local states.
-    fn whole_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, row: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
-        let facts = stepper.set.facts;
-        let nameless = self.rows_recur && self.anonymous[spec] && facts.asymmetric.is_none() && !facts.uses_kernel;
-        let phase = stepper.round(row) / stepper.rounds;
-        if nameless && let Some(verdict) = self.verdicts.whole(spec, phase, &row[..stepper.set.n]) {
-            return Ok(verdict);
-        }
-        let verdict = stepper.set.machine.holds(spec, Subject::State(&stepper.system(row, firsts)))?;
-        if nameless {
-            self.verdicts.keep_whole(verdict);
-        }
-        Ok(verdict)
-    }
-
     /// Whether all functions of `due` hold in `row`.
     pub fn all_hold(&mut self, stepper: &mut Stepper<'_>, due: &Together, row: &[u32], firsts: &[u32]) -> Result<bool, (usize, Stuck)> {
         let round = stepper.round(row);
         let first = |why| (due.specs.first().copied().unwrap_or(0), why);
         let page = self.page(stepper, round).map_err(first)?;
         let [one, led, two] = due.tables;
-        let leader = if led.is_some() { row[stepper.coordinator(round).map_err(first)?.index()] } else { 0 };
+        let leader = if led.is_some() { Some(row[stepper.coordinator(round).map_err(first)?.index()]) } else { None };
+        let mut projected = [0; MAX_N];
+        let two = two.map(|(table, footprint)| {
+            let Footprint { fields: [fields, _], scope } = usable(stepper, footprint);
+            page.processes().for_each(|p| projected[p] = self.projections.number(stepper, fields, row[p]));
+            (table, scope)
+        });
         for p in page.processes() {
-            let alone = (page.class(p), 0);
-            let keys = [one.map(|t| key(t, alone, (row[p], 0))), led.map(|t| key(t, alone, (row[p], leader)))];
-            for (place, key) in keys.into_iter().enumerate().filter_map(|(place, key)| Some((place, key?))) {
-                let known = self.verdicts.get(page.page, key);
-                if !known.map_or_else(|| self.every(stepper, due, place, row, firsts, (p, p), (page, key)), Ok)? {
+            for (shape, table, other) in [(0, one, None), (1, led, leader)] {
+                let Some(table) = table else { continue };
+                let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], other));
+                if !self.verdicts.get(at).map_or_else(|| self.every(stepper, due, shape, row, firsts, (p, p), at), Ok)? {
                     return Ok(false);
                 }
             }
-            let Some(table) = two else { continue };
+            let Some((table, scope)) = two else { continue };
             for q in page.processes().filter(|q| *q >= p) {
-                let key = key(table, page.classes(p, q), (row[p], row[q]));
-                let known = self.verdicts.get(page.page, key);
-                if !known.map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), (page, key)), Ok)? {
+                let (a, b) = (projected[p], projected[q]);
+                let words = if scope == Scope::Fields { (a.min(b), a.max(b)) } else { (a, b) };
+                let at = page.locate(table, scope, page.classes(p, q), words);
+                if !self.verdicts.get(at).map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), at), Ok)? {
                     return Ok(false);
                 }
             }
         }
         for spec in &due.whole {
             let at = |why| (*spec, why);
-            if !self.spared(stepper, *spec, row, firsts).map_err(at)? && !self.whole_holds(stepper, *spec, row, firsts).map_err(at)? {
+            if !self.spared(stepper, *spec, row, firsts).map_err(at)?
+                && !self.machine_holds(stepper, *spec, row, None, firsts).map_err(at)?
+            {
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    /// Whether the conjuncts of one shape, of all functions of `due`, hold for one process or for two, both ways round; kept under `key`.
+    /// Whether the conjuncts of one shape, of all functions of `due`, hold for one process or for two, both ways round; kept at `location`.
     #[expect(clippy::too_many_arguments, reason = "conjuncts of a shape, a state, two processes and where the verdict goes")]
     fn every(
         &mut self,
@@ -257,13 +335,15 @@ impl<'a> Judge<'a> {
         row: &[u32],
         firsts: &[u32],
         (p, q): (usize, usize),
-        (page, key): (VerdictKey, Key),
+        location: (usize, Key),
     ) -> Result<bool, (usize, Stuck)> {
         let mut all = true;
         for spec in &due.specs {
             let at = |why| (*spec, why);
-            for part in (0..self.parts[*spec].len()).filter(|part| place(self.parts[*spec][*part].reads) == Some(shape)).collect::<Vec<_>>()
-            {
+            for part in 0..self.parts[*spec].len() {
+                if place(self.parts[*spec][part].reads) != Some(shape) {
+                    continue;
+                }
                 all = all
                     && if shape == 2 {
                         self.two(stepper, *spec, part, row, firsts, p, q).map_err(at)?
@@ -273,7 +353,7 @@ impl<'a> Judge<'a> {
                     };
             }
         }
-        self.verdicts.keep(page.page, key, all);
+        self.verdicts.keep(location, all);
         Ok(all)
     }
 
@@ -287,19 +367,12 @@ impl<'a> Judge<'a> {
             if self.parts[spec][part].reads != Reads::Whole {
                 continue;
             }
-            let Some(body) = &self.parts[spec][part].unless else { return Ok(false) };
-            let table = self.tables[spec] + 2 * part + 1;
+            let Some((_, footprint)) = self.parts[spec][part].unless else { return Ok(false) };
+            let table = (self.tables[spec] + 2 * part + 1, footprint);
             for p in page.processes() {
-                let key = key(table, (page.class(p), 0), (row[p], 0));
-                let holds = match self.verdicts.get(page.page, key) {
-                    Some(found) => found,
-                    None => {
-                        let holds = on_processes(stepper, body, &[p], row, firsts)?;
-                        self.verdicts.keep(page.page, key, holds);
-                        holds
-                    }
-                };
-                if !holds {
+                let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], None));
+                let Some((body, _)) = &self.parts[spec][part].unless else { return Ok(false) };
+                if !self.verdicts.get_or(at, || on_processes(stepper, body, &[p], row, firsts))? {
                     return Ok(false);
                 }
             }
@@ -344,16 +417,12 @@ impl<'a> Judge<'a> {
         let round = stepper.round(row);
         let page = self.page(stepper, round)?;
         let leader = match self.parts[spec][part].reads {
-            Reads::Leader => row[stepper.coordinator(round)?.index()],
-            _ => 0,
+            Reads::Leader => Some(row[stepper.coordinator(round)?.index()]),
+            _ => None,
         };
-        let key = key(self.tables[spec] + 2 * part, (page.class(p), 0), (row[p], leader));
-        if let Some(found) = self.verdicts.get(page.page, key) {
-            return Ok(found);
-        }
-        let holds = on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts)?;
-        self.verdicts.keep(page.page, key, holds);
-        Ok(holds)
+        let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
+        let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], leader));
+        self.verdicts.get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts))
     }
 
     /// Whether a conjunct on two processes holds for `p` and `q`, in this order.
@@ -369,13 +438,9 @@ impl<'a> Judge<'a> {
         q: usize,
     ) -> Result<bool, Stuck> {
         let page = self.page(stepper, stepper.round(row))?;
-        let key = key(self.tables[spec] + 2 * part, page.classes(p, q), (row[p], row[q]));
-        if let Some(found) = self.verdicts.get(page.page, key) {
-            return Ok(found);
-        }
-        let holds = on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts)?;
-        self.verdicts.keep(page.page, key, holds);
-        Ok(holds)
+        let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
+        let at = self.locate(stepper, page, table, page.classes(p, q), (row[p], Some(row[q])));
+        self.verdicts.get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts))
     }
 
     /// Whether all two-state properties speak of each process by itself: then a step needs a look only if some process does something
@@ -386,43 +451,43 @@ impl<'a> Judge<'a> {
 
     /// Whether it is known that all two-state properties, which speak of each process by itself, hold of a step from a row of this page.
     pub fn steps_known(&self, page: VerdictKey, old: &[u32], new: &[u32]) -> bool {
-        let table = self.tables[self.parts.len()];
-        let known = |p: usize| self.verdicts.get(page.page, key(table, (page.class(p), 0), (old[p], new[p]))) == Some(true);
-        page.processes().all(known)
+        page.processes().all(|p| self.verdicts.get(self.locate_steps(page, p, old, new)) == Some(true))
+    }
+
+    fn locate_steps(&self, page: VerdictKey, p: usize, old: &[u32], new: &[u32]) -> (usize, Key) {
+        page.locate(self.tables[self.parts.len()], Scope::Everything, (page.class(p), 0), (old[p], new[p]))
     }
 
     /// Keeps for [`Judge::steps_known`] that all two-state properties hold of this step.
     pub fn steps_hold(&mut self, page: VerdictKey, old: &[u32], new: &[u32]) {
-        let table = self.tables[self.parts.len()];
         for p in page.processes() {
-            self.verdicts.keep(page.page, key(table, (page.class(p), 0), (old[p], new[p])), true);
+            self.verdicts.keep(self.locate_steps(page, p, old, new), true);
         }
     }
 
     /// Whether a two-state property holds of a step; `new` has its processes in the order of `old`.
     pub fn step_holds(&mut self, stepper: &mut Stepper<'_>, spec: usize, old: &[u32], new: &[u32], firsts: &[u32]) -> Result<bool, Stuck> {
+        let Some((_, footprint)) = self.steps[spec] else { return self.machine_holds(stepper, spec, old, Some(new), firsts) };
         let page = self.page(stepper, stepper.round(old))?;
-        let Some(body) = &self.steps[spec] else {
-            let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
-            return stepper.set.machine.holds(spec, Subject::Step(&systems.0, &systems.1));
-        };
         for p in page.processes() {
-            let key = key(self.tables[spec], (page.class(p), 0), (old[p], new[p]));
-            let holds = match self.verdicts.get(page.page, key) {
-                Some(found) => found,
-                None => {
-                    let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
-                    let holds = body.holds(stepper.set.text.program()?, Subject::Step(&systems.0, &systems.1), &[Pid::new(p)])?;
-                    self.verdicts.keep(page.page, key, holds);
-                    holds
-                }
+            let at = self.locate(stepper, page, (self.tables[spec], footprint.both_ways()), (page.class(p), 0), (old[p], Some(new[p])));
+            let (body, _) = self.steps[spec].as_ref().expect("it has a footprint");
+            let evaluate = || {
+                let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
+                body.holds(stepper.set.text.program()?, Subject::Step(&systems.0, &systems.1), &[Pid::new(p)])
             };
-            if !holds {
+            if !self.verdicts.get_or(at, evaluate)? {
                 return Ok(false);
             }
         }
         Ok(true)
     }
+}
+
+/// The footprint under which a verdict may be cached.
+#[inline]
+fn usable(stepper: &Stepper<'_>, footprint: Footprint) -> Footprint {
+    if stepper.set.facts.shares_results { footprint } else { Footprint::EVERYTHING }
 }
 
 /// The processes that follow the text, as a mask.

@@ -20,6 +20,7 @@ mod ending;
 mod error;
 mod explore;
 pub mod fault;
+mod footprint;
 mod formula;
 mod hash;
 pub mod induct;

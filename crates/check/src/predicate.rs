@@ -37,6 +37,8 @@ pub struct Rule {
     pub reads_state: bool,
     /// Some condition on two processes reads the state: else which of their choices go together is the same in every state.
     pub pairs_read_state: bool,
+    /// If every condition that reads the state reads no heard-of set: the rule without these *guards*. Its results can be cached.
+    pub unguarded: Option<Box<Rule>>,
 }
 
 /// A part of a predicate, as a function of the processes that it is about.
@@ -61,6 +63,20 @@ pub struct Unsupported {
 impl Rule {
     /// The rule made of these predicates.
     pub fn of<'a>(program: &Program, specs: impl Iterator<Item = &'a Spec>) -> Result<Rule, Unsupported> {
+        let specs: Vec<&Spec> = specs.collect();
+        let mut rule = Rule::decomposed(program, &specs)?;
+        let at = rule.at.iter().flat_map(|(part, process)| [part, process]);
+        let on_choices = rule.one.iter().filter(|part| part.arity > 0).chain(at).chain(&rule.two).chain(&rule.kernel).chain(&rule.whole);
+        let reading_state = on_choices.filter(|part| part.reads_state).count();
+        if rule.reads_state && reading_state == 0 {
+            let mut rest = Rule { reads_state: false, ..Rule::decomposed(program, &specs)? };
+            rest.one.retain(|part| !part.reads_state);
+            rule.unguarded = Some(Box::new(rest));
+        }
+        Ok(rule)
+    }
+
+    fn decomposed(program: &Program, specs: &[&Spec]) -> Result<Rule, Unsupported> {
         let mut rule = Rule::default();
         for spec in specs {
             let unsupported = |why: String| Unsupported { predicate: spec.name.clone(), why };
@@ -229,7 +245,7 @@ pub fn of_round<'a>(specs: &'a [Spec], round: &'a str, good_for: Option<usize>) 
 
 /// A set of process ids as a bit mask.
 pub fn set_of(mask: u64) -> Set<Pid> {
-    (0..64).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
+    (0..(u64::BITS - mask.leading_zeros()) as usize).filter(|q| mask >> q & 1 == 1).map(Pid::new).collect()
 }
 
 /// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if the order decides whether one of them panics.

@@ -150,6 +150,7 @@ pub(crate) fn facts(a: &Algorithm, options: &Options) -> Facts {
     if !options.reduce {
         facts.asymmetric = Some("reduction is switched off".into());
         facts.split = false;
+        facts.shares_results = false;
     }
     facts
 }

@@ -25,13 +25,15 @@ pub(crate) use crate::fault::subsets;
 
 use crate::fault::Fault;
 use crate::hash::{FastMap, Interner};
+use crate::joint::Shapes;
 use crate::limits::Signals;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::text::Facts;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck};
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Phase, Pid};
+use heardof_core::typed::{Effects, Function, Round};
+use heardof_core::{Datum, Phase, Pid, Program};
 use situation::Situations;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -87,7 +89,8 @@ pub struct Stepper<'m> {
     situations: Situations,
     updates: FastMap<Vec<u32>, Rc<Vec<u32>>>,
     by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
-    by_situation: FastMap<(u64, u64), Rc<Outcomes>>,
+    by_inbox: FastMap<(u64, u32), Rc<Outcomes>>,
+    pub(crate) shapes: Shapes,
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
     admitted: FastMap<[u64; 7], bool>,
     waiting: ready::Cache,
@@ -114,7 +117,8 @@ impl<'m> Stepper<'m> {
             situations: Situations::new(set.n + 2),
             updates: FastMap::default(),
             by_messages: FastMap::default(),
-            by_situation: FastMap::default(),
+            by_inbox: FastMap::default(),
+            shapes: Shapes::default(),
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
             waiting: ready::Cache::default(),
@@ -192,6 +196,12 @@ impl<'m> Stepper<'m> {
         let c = self.set.machine.coordinator(Phase::new(phase), self.set.n, self.set.parameters)?;
         self.coordinators.insert(phase, c);
         Ok(c)
+    }
+
+    /// Whether a function of round `round` may read the request.
+    fn may_read_request(&self, round: usize, function: fn(&Round) -> &Function) -> bool {
+        let reads = |program: &Program| function(&program.typed().rounds[round % self.rounds]).effects().contains(Effects::REQUEST);
+        !self.set.facts.shares_results || self.set.text.program().map_or(true, reads)
     }
 
     fn moment(&mut self, p: Pid, round: usize, Draw { coin, request }: Draw) -> Result<Moment<'m>, Stuck> {

@@ -33,6 +33,8 @@ pub struct Facts {
     pub split: bool,
     /// Moreover only the set of first states matters, not how often each occurs.
     pub first_as_set: bool,
+    /// A result is reused for all states that agree on what the function reads. Only `--no-reduction` switches this off.
+    pub shares_results: bool,
     /// A function that is evaluated at a phase boundary reads the coordinator of the next phase.
     leader_at_boundary: bool,
     /// Some function other than `coordinator` asks for `ctx.id()`.
@@ -100,6 +102,7 @@ impl Facts {
             asymmetric,
             split: false,
             first_as_set: false,
+            shares_results: true,
             leader_at_boundary: uses_coordinator,
             uses_id: effects.contains(Effects::OWN_ID),
             names_parameters: effects.contains(Effects::PARAMETERS),

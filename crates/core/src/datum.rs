@@ -3,6 +3,7 @@
 use crate::{Phase, Pid};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
@@ -41,7 +42,7 @@ pub enum Sort {
 pub type Variant = (&'static str, Vec<(&'static str, Sort)>);
 
 /// An untyped value. The order of two values of one sort is the derived order of the Rust type.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Datum {
     /// `()`
     Unit,
@@ -69,6 +70,26 @@ pub enum Datum {
     Set(Arc<BTreeSet<Datum>>),
     /// `Map`
     Map(Arc<BTreeMap<Datum, Datum>>),
+}
+
+/// Leaves out the names of types and fields: they are the same for all values of a sort, and longer than most values.
+impl Hash for Datum {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        match self {
+            Datum::Unit => {}
+            Datum::Bool(b) => b.hash(state),
+            Datum::Nat(k) => k.hash(state),
+            Datum::Int(k) => k.hash(state),
+            Datum::Text(text) => text.hash(state),
+            Datum::Pid(p) => p.hash(state),
+            Datum::Phase(p) => p.hash(state),
+            Datum::Tuple(parts) | Datum::Struct(_, _, parts) => parts.hash(state),
+            Datum::Option(value) => value.hash(state),
+            Datum::Variant(k, _, _, parts) => (k, parts).hash(state),
+            Datum::Set(elements) => elements.hash(state),
+            Datum::Map(entries) => entries.hash(state),
+        }
+    }
 }
 
 impl Datum {

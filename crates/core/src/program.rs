@@ -17,6 +17,7 @@ mod answer;
 #[doc(hidden)]
 pub mod branches;
 mod code;
+mod converted;
 mod format;
 mod fragment;
 mod machine;

@@ -1,10 +1,11 @@
 //! A cache of verdicts, keyed by the data that they depend on.
 //!
-//! A verdict on a part of a formula depends on the first states, the round, the part, and the words of at most two processes. The first
-//! two change rarely, so they choose a page; the rest is a key of two numbers within it. Formulas that stay whole have a table of their
+//! A verdict on a part of a formula depends on the part, the words of at most two processes, and perhaps the round and the first
+//! states. The last two change rarely, so they choose a page; the rest is a key of two numbers within it. Formulas that stay whole have a table of their
 //! own, by the words of all processes.
 
-use crate::hash::{FastMap, Interner};
+use crate::hash::{FastMap, Interner, States};
+use heardof_core::machine::Stuck;
 
 /// Verdicts kept from one exploration to the next, and verdicts on whole formulas kept at all.
 const KEPT: usize = 1 << 20;
@@ -22,16 +23,22 @@ pub fn key(table: usize, classes: (u32, u32), words: (u32, u32)) -> Key {
     ((table as u64) << 32 | u64::from(classes.0) << 16 | u64::from(classes.1), u64::from(words.0) << 32 | u64::from(words.1))
 }
 
+/// In the place of the first states or the round of a page whose verdicts do not depend on them.
+const ANY: u32 = u32::MAX;
+
 /// All verdicts.
 #[derive(Default)]
 pub struct Verdicts {
     firsts: Interner<Vec<u32>>,
     /// The number of the present first states.
     first: u32,
-    numbers: FastMap<(u32, usize), usize>,
+    /// Numbers the pages by their first states and their round.
+    numbers: Interner<(u32, u32)>,
+    /// The round that was asked for last, and its pages.
+    last: Option<(usize, [usize; 3])>,
     pages: Vec<FastMap<Key, bool>>,
-    wholes: FastMap<Box<[u32]>, bool>,
-    words: Vec<u32>,
+    /// For each specification function: its keys, and the verdict of each.
+    wholes: Vec<Option<(States, Vec<bool>)>>,
 }
 
 impl Verdicts {
@@ -40,44 +47,59 @@ impl Verdicts {
         if self.pages.iter().map(FastMap::len).sum::<usize>() > KEPT {
             *self = Verdicts::default();
         }
-        self.first = self.firsts.number(firsts);
+        (self.first, self.last) = (self.firsts.number(firsts), None);
     }
 
-    /// The page of a round.
-    pub fn page(&mut self, round: usize) -> usize {
-        let pages = &mut self.pages;
-        *self.numbers.entry((self.first, round)).or_insert_with(|| {
-            pages.push(FastMap::default());
-            pages.len() - 1
-        })
+    /// The number of the present first states.
+    pub fn firsts(&self) -> u32 {
+        self.first
     }
 
-    /// The verdict under `key`, if known.
-    pub fn get(&self, page: usize, key: Key) -> Option<bool> {
+    /// The page of each [`Scope`](crate::footprint::Scope) in a round.
+    #[inline]
+    pub fn pages(&mut self, round: usize) -> [usize; 3] {
+        if let Some((_, pages)) = self.last.filter(|(last, _)| *last == round) {
+            return pages;
+        }
+        let pages = [(ANY, ANY), (ANY, round as u32), (self.first, round as u32)].map(|page| self.numbers.number(page) as usize);
+        self.pages.resize_with(self.numbers.values().len(), FastMap::default);
+        self.last = Some((round, pages));
+        pages
+    }
+
+    /// The verdict under a key of a page, if known.
+    #[inline]
+    pub fn get(&self, (page, key): (usize, Key)) -> Option<bool> {
         self.pages[page].get(&key).copied()
     }
 
     /// Keeps a verdict.
-    pub fn keep(&mut self, page: usize, key: Key, verdict: bool) {
+    pub fn keep(&mut self, (page, key): (usize, Key), verdict: bool) {
         self.pages[page].insert(key, verdict);
     }
 
-    /// The verdict on a whole formula for processes with these words, in any order; to be followed by [`Verdicts::keep_whole`] if it is not
-    /// known.
-    pub fn whole(&mut self, spec: usize, phase: usize, words: &[u32]) -> Option<bool> {
-        self.words.clear();
-        self.words.extend_from_slice(words);
-        self.words.sort_unstable();
-        self.words.extend_from_slice(&[spec as u32, phase as u32, self.first]);
-        self.wholes.get(self.words.as_slice()).copied()
+    /// The verdict under a key of a page. If it is not known, `evaluate` gives it.
+    #[inline]
+    pub fn get_or(&mut self, at: (usize, Key), evaluate: impl FnOnce() -> Result<bool, Stuck>) -> Result<bool, Stuck> {
+        self.get(at).map_or_else(|| evaluate().inspect(|verdict| self.keep(at, *verdict)), Ok)
     }
 
-    /// Keeps the verdict that was asked for last.
-    pub fn keep_whole(&mut self, verdict: bool) {
-        if self.wholes.len() >= KEPT {
-            self.wholes.clear();
+    /// The same for a whole formula. All keys of one formula have the same length.
+    pub fn whole(&mut self, spec: usize, key: &[u32], evaluate: impl FnOnce() -> Result<bool, Stuck>) -> Result<bool, Stuck> {
+        if self.wholes.len() <= spec {
+            self.wholes.resize_with(spec + 1, || None);
         }
-        self.wholes.insert(self.words.as_slice().into(), verdict);
+        let (keys, verdicts) = self.wholes[spec].get_or_insert_with(|| (States::new(key.len()), vec![]));
+        if let Some(known) = keys.get(key) {
+            return Ok(verdicts[known]);
+        }
+        let verdict = evaluate()?;
+        if keys.len() >= KEPT {
+            (*keys, *verdicts) = (States::new(key.len()), vec![]);
+        }
+        keys.insert(key);
+        verdicts.push(verdict);
+        Ok(verdict)
     }
 }
 
@@ -91,46 +113,43 @@ mod tests {
         let base = key(3, (EVERYBODY, 0), (5, 7));
         let others = [key(4, (EVERYBODY, 0), (5, 7)), key(3, (0, EVERYBODY), (5, 7)), key(3, (EVERYBODY, 0), (7, 5))];
         verdicts.begin(vec![1, 2]);
-        let page = verdicts.page(0);
-        verdicts.keep(page, base, true);
-        assert_eq!(verdicts.get(page, base), Some(true));
-        assert!(others.iter().all(|other| verdicts.get(page, *other).is_none()));
-        let later = verdicts.page(1);
-        assert_eq!(verdicts.get(later, base), None);
+        let pages = verdicts.pages(0);
+        for page in pages {
+            assert_eq!(verdicts.get((page, base)), None);
+            verdicts.keep((page, base), true);
+            assert!(others.iter().all(|other| verdicts.get((page, *other)).is_none()));
+        }
+        let known = |verdicts: &mut Verdicts, round| verdicts.pages(round).map(|page| verdicts.get((page, base)).is_some());
+        assert_eq!(known(&mut verdicts, 1), [true, false, false]);
+        assert_eq!(known(&mut verdicts, 0), [true, true, true]);
         verdicts.begin(vec![1, 3]);
-        let other = verdicts.page(0);
-        assert_eq!(verdicts.get(other, base), None);
+        assert_eq!(known(&mut verdicts, 0), [true, true, false]);
         verdicts.begin(vec![1, 2]);
-        assert_eq!(verdicts.page(0), page);
+        assert_eq!(verdicts.pages(0), pages);
     }
 
     #[test]
-    fn whole_formulas_do_not_ask_who_has_which_word() {
+    fn a_whole_formula_is_evaluated_once_for_each_key() {
         let mut verdicts = Verdicts::default();
-        verdicts.begin(vec![]);
-        assert_eq!(verdicts.whole(0, 0, &[3, 1, 2]), None);
-        verdicts.keep_whole(false);
-        assert_eq!(verdicts.whole(0, 0, &[1, 2, 3]), Some(false));
-        assert_eq!(verdicts.whole(0, 0, &[1, 2, 2]), None);
-        assert_eq!(verdicts.whole(1, 0, &[1, 2, 3]), None);
-        assert_eq!(verdicts.whole(0, 1, &[1, 2, 3]), None);
-        verdicts.begin(vec![9]);
-        assert_eq!(verdicts.whole(0, 0, &[1, 2, 3]), None);
+        assert_eq!(verdicts.whole(1, &[1, 2], || Err(Stuck::Underflow)), Err(Stuck::Underflow));
+        assert_eq!(verdicts.whole(1, &[1, 2], || Ok(false)), Ok(false));
+        assert_eq!(verdicts.whole(1, &[1, 2], || Ok(true)), Ok(false));
+        assert_eq!(verdicts.whole(1, &[2, 1], || Ok(true)), Ok(true));
+        assert_eq!(verdicts.whole(0, &[1, 2], || Ok(true)), Ok(true));
     }
 
     #[test]
     fn what_is_kept_is_bounded() {
         let mut verdicts = Verdicts::default();
         verdicts.begin(vec![]);
-        let page = verdicts.page(0);
+        let [page, ..] = verdicts.pages(0);
         for k in 0..=KEPT as u32 {
-            assert_eq!(verdicts.whole(0, 0, &[k]), None);
-            verdicts.keep_whole(true);
-            verdicts.keep(page, key(0, (0, 0), (k, 0)), true);
+            assert_eq!(verdicts.whole(0, &[k], || Ok(true)), Ok(true));
+            verdicts.keep((page, key(0, (0, 0), (k, 0))), true);
         }
-        assert_eq!((verdicts.whole(0, 0, &[0]), verdicts.whole(0, 0, &[KEPT as u32])), (None, Some(true)));
+        assert_eq!([KEPT as u32, 0].map(|k| verdicts.whole(0, &[k], || Ok(false))), [Ok(true), Ok(false)]);
         verdicts.begin(vec![]);
-        let page = verdicts.page(0);
-        assert_eq!(verdicts.get(page, key(0, (0, 0), (0, 0))), None);
+        let [page, ..] = verdicts.pages(0);
+        assert_eq!(verdicts.get((page, key(0, (0, 0), (0, 0)))), None);
     }
 }

@@ -50,7 +50,8 @@ impl Stepper<'_> {
     /// Everything that `p` may send in this local state.
     pub(super) fn sends(&mut self, p: Pid, round: usize, local: u32) -> Result<Vec<Sent>, Stuck> {
         let mut all: Vec<Sent> = vec![];
-        for request in 0..=self.set.requests.len() {
+        let (requests, reads_request) = (self.set.requests.len(), self.may_read_request(round, |round| &round.send));
+        for request in 0..=if reads_request { requests } else { 0 } {
             for coin in [false, true] {
                 let draw = Draw { coin, request };
                 let moment = self.moment(p, round, draw)?;
@@ -62,9 +63,12 @@ impl Stepper<'_> {
                     all.push((sent, Draws(0)));
                     all.len() - 1
                 });
-                all[known].1.insert(draw);
-                if !looked && !coin {
-                    all[known].1.insert(Draw { coin: true, request });
+                let ignores_coin = !looked && !coin;
+                for request in request..=if reads_request { request } else { requests } {
+                    all[known].1.insert(Draw { coin, request });
+                    all[known].1.insert(Draw { coin: coin || ignores_coin, request });
+                }
+                if ignores_coin {
                     break;
                 }
             }

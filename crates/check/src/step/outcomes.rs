@@ -1,6 +1,6 @@
 //! The distinct outcomes of one process: its possible mailboxes, and the resulting states.
 //!
-//! Three tables, from coarse to fine: by situation (a look-up for each process of each state), by the messages addressed to the process
+//! Three tables, from coarse to fine: by inbox (a look-up for each process of each state), by the messages addressed to the process
 //! (states that differ elsewhere share it), and by what is actually heard (heard-of sets that the algorithm cannot distinguish share it).
 
 use super::{Draw, Draws, NOBODY, Situation, Stepper, Viewed, subsets};
@@ -91,13 +91,23 @@ impl Stepper<'_> {
         }
         let mut results = vec![];
         let draws = s.draws[p.index()];
+        let reads_request = self.may_read_request(s.round, |round| &round.update);
+        // For each side of the coin: `update` has run with it, and another request cannot change the result.
+        let mut is_covered = [false; 2];
         for request in 0..=self.set.requests.len() {
             for toss in [false, true] {
                 let draw = Draw { coin: toss, request };
                 if coin.is_some_and(|c| c != toss) || !draws.contains(draw) && !injected(Bug::TwoCoins) {
                     continue;
                 }
+                if is_covered[usize::from(toss)] {
+                    continue;
+                }
                 let (runs, drew) = self.runs(p, s, local, heard, draw)?;
+                if !reads_request {
+                    is_covered[usize::from(toss)] = true;
+                    is_covered[usize::from(!toss)] |= !drew;
+                }
                 results.extend(runs.into_iter().map(|(local, _)| local));
                 if !drew && coin.is_none() {
                     break;
@@ -121,7 +131,9 @@ impl Stepper<'_> {
             let mailbox = mailbox.clone().with_ties(tape.clone());
             let state = self.set.machine.update(s.round % self.rounds, self.locals.value(local), &mailbox, &moment)?;
             drew |= moment.drew.get();
-            results.push((self.locals.number(state), tape.script()));
+            // Most steps change nothing, and comparing is cheaper than hashing.
+            let next = if state == *self.locals.value(local) { local } else { self.locals.number(state) };
+            results.push((next, tape.script()));
             script = tape.next_script();
         }
         Ok((results, drew))
@@ -130,7 +142,8 @@ impl Stepper<'_> {
     /// Mailboxes that the text cannot tell apart have the same key.
     pub(super) fn mailbox_key(&self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Vec<u32> {
         let toss = coin.map_or(2, u32::from);
-        let mut key = vec![s.round as u32, self.class(p, apart), local, toss];
+        let mut key = Vec::with_capacity(heard.len() + 6);
+        key.extend([s.round as u32, self.class(p, apart), local, toss]);
         let Draws(draws) = s.draws[p.index()];
         if draws != Draws::ALL.0 {
             key[3] += 3;
@@ -155,8 +168,8 @@ impl Stepper<'_> {
         rule_number: u32,
         view: &Viewed<'_>,
     ) -> Result<Rc<Outcomes>, Stuck> {
-        let key = (u64::from(s.number) << 32 | u64::from(rule_number), (p.index() as u64) << 32 | u64::from(proc));
-        if let Some(found) = self.by_situation.get(&key).filter(|_| !rule.reads_state) {
+        let key = (u64::from(s.inboxes[p.index()]) << 32 | u64::from(rule_number), proc);
+        if let Some(found) = self.by_inbox.get(&key).filter(|_| !rule.reads_state) {
             return Ok(found.clone());
         }
         let (locals, assignments) = if rule.is_trivial() {
@@ -170,7 +183,7 @@ impl Stepper<'_> {
         };
         let outcomes = Rc::new(Outcomes { procs: locals.iter().map(|local| self.moved(proc, *local)).collect(), assignments });
         if !rule.reads_state {
-            self.by_situation.insert(key, outcomes.clone());
+            self.by_inbox.insert(key, outcomes.clone());
         }
         Ok(outcomes)
     }

@@ -1,7 +1,7 @@
 //! What the successors of a state depend on besides its local states: the active processes, the messages sent, the kernel.
 //!
-//! Many states send the same messages. Each situation is worked out once and numbered, so that what follows from it can be looked up by
-//! its number; a state finds its situation by a row of its own, one word for what each process sends. Where coins or requests decide what
+//! Many states send the same messages. Each situation is worked out once, and what it means for each process is numbered,
+//! so that outcomes can be looked up; a state finds its situation by a row of its own, one word for what each process sends. Where coins or requests decide what
 //! is sent, a state has several.
 //!
 //! Worked example: in LastVoting's second round only the coordinator sends, so the thousands of states with the same vote are in one
@@ -22,8 +22,9 @@ const REMEMBERED: usize = 1 << 18;
 
 /// Everything about a row, but for its local states, that its successors depend on.
 pub struct Situation {
-    /// Its number, until [`Stepper::situation`] is called again.
-    pub number: u32,
+    /// For each process the number of its *inbox*: all that its own outcomes depend on in this situation. It is valid until
+    /// [`Stepper::situation`] is called again.
+    pub inboxes: Vec<u32>,
     /// The round, from 0.
     pub round: usize,
     /// The processes that follow the text and have not halted.
@@ -47,6 +48,7 @@ pub(super) struct Situations {
     /// What a process may send, as words, where that is left to its coin or request.
     several: Vec<Rc<[u32]>>,
     incoming: Interner<Rc<[u32]>>,
+    inboxes: Interner<[u64; 4]>,
     /// A row for each situation: the words of the processes, the round, the kernel.
     keys: States,
     all: Vec<Rc<Situation>>,
@@ -65,7 +67,17 @@ impl Situations {
     pub(super) fn new(width: usize) -> Self {
         let (sent, incoming) = (Interner::default(), Interner::default());
         let (words, several, all) = (vec![], vec![], vec![]);
-        Situations { sent, words, several, incoming, keys: States::new(width), all, key: vec![0; width], limit: REMEMBERED }
+        Situations {
+            sent,
+            words,
+            several,
+            incoming,
+            inboxes: Interner::default(),
+            keys: States::new(width),
+            all,
+            key: vec![0; width],
+            limit: REMEMBERED,
+        }
     }
 }
 
@@ -152,32 +164,36 @@ impl Stepper<'_> {
         let known = &mut self.situations;
         let (number, new) = known.keys.insert(&known.key);
         if new {
-            let situation = self.work_out(number as u32, round, kernel);
+            let situation = self.work_out(round, kernel);
             self.situations.all.push(Rc::new(situation));
         }
         Ok((self.situations.all[number].clone(), ways))
     }
 
-    fn work_out(&mut self, number: u32, round: usize, kernel: u64) -> Situation {
+    fn work_out(&mut self, round: usize, kernel: u64) -> Situation {
         let n = self.set.n;
-        let Situations { sent, incoming: lists, key, .. } = &mut self.situations;
-        let active = (0..n).filter(|p| key[*p] != HALTED).map(|p| 1 << p).sum();
-        let (mut incoming, mut incoming_numbers) = (vec![], vec![]);
-        let draws = key[..n].iter().map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 }).collect();
+        let Situations { sent, incoming: lists, inboxes, key, .. } = &mut self.situations;
+        let active: u64 = (0..n).filter(|p| key[*p] != HALTED).map(|p| 1 << p).sum();
+        let (mut incoming, mut incoming_numbers) = (Vec::with_capacity(n), Vec::<u32>::with_capacity(n));
+        let draws: Vec<Draws> = key[..n].iter().map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 }).collect();
         for p in 0..n {
             let to_p: Vec<u32> = key[..n].iter().map(|word| if *word == HALTED { 0 } else { sent.value(word - 2).0[p] }).collect();
             let number = lists.number(to_p.into());
             incoming.push(lists.value(number).clone());
             incoming_numbers.push(number);
         }
-        Situation { number, round, active, kernel, incoming, incoming_numbers, draws }
+        let inbox = |p: usize| [(round as u64) << 32 | p as u64, active << 32 | kernel, incoming_numbers[p].into(), draws[p].0];
+        let inboxes = (0..n).map(|p| inboxes.number(inbox(p))).collect();
+        Situation { inboxes, round, active, kernel, incoming, incoming_numbers, draws }
     }
 
     /// Forgets the situations and all that is remembered by their numbers.
     fn forget_situations(&mut self) {
         self.situations.keys = States::new(self.width());
         self.situations.all.clear();
-        self.by_situation.clear();
+        self.situations.inboxes = Interner::default();
+        self.by_inbox.clear();
+        self.shapes.forget_inboxes();
     }
 }
 

@@ -1,11 +1,12 @@
 //! A program on untyped values, as checker and replay use it.
 
 use super::code::Routine;
+use super::converted;
 use super::format::Format;
 use super::run::{Frame, Sight};
 use super::step::{Given, Step, Surroundings, TextProcess};
 use super::subject::{HeardIn, Snapshot, Subjects};
-use super::{AnyValue, Program};
+use super::{AnyValue, Program, parts};
 use crate::datum::Datum;
 use crate::ir::Algorithm;
 use crate::process::{Faults, Progress};
@@ -13,28 +14,7 @@ use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 use crate::system::SystemData;
 use crate::value::digest_bytes;
 use crate::{Context, Mailbox, Outbox, Phase, Pid};
-use std::cell::RefCell;
 use std::sync::Arc;
-
-/// How many values a thread keeps in both forms.
-const KEPT: usize = 1 << 9;
-
-/// A value that a tool gave, for which program and sort, and as the program has it.
-type Kept = (u64, *const Format, Datum, AnyValue);
-
-thread_local! {
-    /// A checker gives the same states and messages again and again, and shares their parts: they are known by the address of these, which are kept
-    /// so that nothing else gets it.
-    static KEPT_VALUES: RefCell<Vec<Option<Kept>>> = const { RefCell::new(vec![]) };
-}
-
-/// The address of the parts of a value that has some.
-fn address(datum: &Datum) -> Option<usize> {
-    match datum {
-        Datum::Struct(_, _, parts) | Datum::Tuple(parts) | Datum::Variant(_, _, _, parts) => Some(Arc::as_ptr(parts).addr()),
-        _ => None,
-    }
-}
 
 fn plain<T>(step: Step<T>) -> Result<T, Stuck> {
     step.map_err(|stuck| *stuck)
@@ -42,24 +22,19 @@ fn plain<T>(step: Step<T>) -> Result<T, Stuck> {
 
 impl Program {
     fn given(&self, format: &Format, datum: &Datum, what: &str) -> Result<AnyValue, Stuck> {
-        let value = || format.value(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {what} of this algorithm")));
-        let Some(address) = address(datum) else { return value() };
-        KEPT_VALUES.with_borrow_mut(|kept| {
-            if kept.is_empty() {
-                kept.resize(KEPT, None);
-            }
-            // Allocations are aligned: the lowest bits say nothing.
-            let place = &mut kept[(address >> 4 ^ address >> 14) % KEPT];
-            if let Some((program, of, known, value)) = place
-                && (*program, *of) == (self.number, std::ptr::from_ref(format))
-                && self::address(known) == Some(address)
-            {
-                return Ok(value.clone());
-            }
-            let value = value()?;
-            *place = Some((self.number, format, datum.clone(), value.clone()));
-            Ok(value)
-        })
+        converted::value(self.number, format, datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {what} of this algorithm")))
+    }
+    /// The state `new` for tools. It shares the fields that have not changed with `before`, which is the untyped form of `old`.
+    fn changed_state(&self, (before, old): (&Datum, &AnyValue), new: &AnyValue) -> Datum {
+        let (Format::Struct(name, names, formats), Datum::Struct(_, _, data), Ok(old), Ok(new)) =
+            (&self.state, before, parts::fields(old), parts::fields(new))
+        else {
+            return self.state.datum(new);
+        };
+        let Some(first_change) = old.iter().zip(new).position(|(old, new)| old != new) else { return before.clone() };
+        let is_unchanged = |k: usize| k < first_change || k > first_change && old[k] == new[k];
+        let field = |k: usize| if is_unchanged(k) { data[k].clone() } else { converted::datum(self.number, &formats[k], &new[k]) };
+        Datum::Struct(name, names, Arc::new((0..new.len()).map(field).collect()))
     }
     fn state_of(&self, datum: &Datum) -> Result<AnyValue, Stuck> {
         self.given(&self.state, datum, "state")
@@ -148,13 +123,14 @@ impl Machine for Program {
         let ctx = self.surroundings(at)?;
         let outbox = plain(self.send_in(k, &self.state_of(state)?, &ctx))?;
         at.drew.set(at.drew.get() || ctx.drew_coin());
-        Ok(outbox.map(|message| self.rounds[k].message.datum(message)))
+        Ok(outbox.map(|message| converted::datum(self.number, &self.rounds[k].message, message)))
     }
     fn update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        let (mut state, ctx) = (self.state_of(state)?, self.surroundings(at)?.with_choices(mailbox.tape().cloned()));
-        plain(self.update_in(k, &mut state, &self.mailbox(k, mailbox)?, &ctx))?;
+        let (old, ctx) = (self.state_of(state)?, self.surroundings(at)?.with_choices(mailbox.tape().cloned()));
+        let mut new = old.clone();
+        plain(self.update_in(k, &mut new, &self.mailbox(k, mailbox)?, &ctx))?;
         at.drew.set(at.drew.get() || ctx.drew_coin());
-        Ok(self.state.datum(&state))
+        Ok(self.changed_state((state, &old), &new))
     }
     fn ready(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Progress, Stuck> {
         plain(self.ready_in(k, &self.state_of(state)?, &self.mailbox(k, mailbox)?, &self.surroundings(at)?))
