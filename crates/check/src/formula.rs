@@ -190,6 +190,30 @@ mod tests {
     }
 
     #[test]
+    fn the_footprint_of_a_conjunct() {
+        use crate::footprint::Scope::*;
+        let (x, ts, all) = (&[0][..], &[1][..], &[0, 1, 2, 3, 4][..]);
+        let forall = |body: &str| format!("(method forall s (lam (i) {body}))");
+        let pairs = |body: &str| format!("(method forall_pairs s (lam (i j) {body}))");
+        let cases = [
+            (forall("(call own s i)"), [x, &[]], Fields),
+            (forall("(block (let t (index s i)) (method is_some (field t ts)))"), [ts, &[]], Fields),
+            (pairs("(op || (call own s i) (method is_some (field (index s j) ts)))"), [x, ts], Fields),
+            (pairs("(op == (index s i) (index s j))"), [all, all], Fields),
+            (pairs("(op || (call own s j) (op == i j))"), [&[], x], Round),
+            (forall("(op < (field (index s i) ts) (variant Some ((0 (method phase s)))))"), [ts, &[]], Round),
+            (forall("(call own s (method coordinator s))"), [x, x], Round),
+            (forall("(op == (field (index s i) x) (field (method initially s i) x))"), [all, all], Everything),
+        ];
+        for (body, fields, scope) in cases {
+            let program = program(&body);
+            let footprint = conjuncts(&program, last(&program))[0].footprint;
+            let listed = footprint.fields.map(|fields| all.iter().copied().filter(|k| fields.contains(*k)).collect::<Vec<_>>());
+            assert_eq!((listed, footprint.scope), (fields.map(<[usize]>::to_vec), scope), "{body}");
+        }
+    }
+
+    #[test]
     fn an_anonymous_function_names_no_process() {
         for (body, expected) in [
             ("(method forall s (lam (i) (call own s i)))".to_string(), true),

@@ -3,6 +3,7 @@
 #[path = "faults/mod.rs"]
 mod faults;
 
+use crate::sketch::{BASE, Sketch};
 use crate::twin::{Twin, VALUES, World, inputs, parameters};
 use heardof_algorithms::{BenOr, FloodMin, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting};
 use heardof_check::mutants::generate;
@@ -375,6 +376,56 @@ fn traps_are_seen() {
         }
     }
     assert!(all.is_empty(), "{}", all.join("\n"));
+}
+
+/// Each claim holds in the first states and fails in a later one that differs from them only in what a cache key could overlook.
+const OVERLOOKED: [(&str, &str); 13] = [
+    ("s", "s.forall(|i| !s[i].done || s[i].full)"),
+    ("s", "s.forall(|i| { let t = &s[i]; !t.done })"),
+    ("s", "s.forall(|i| !s[i].is_done())"),
+    ("s", "s.forall(|i| { let P { done, .. } = &s[i]; !*done })"),
+    ("s", "s.forall(|i| s[i].heard.is_empty() || s[i].heard.contains(&i))"),
+    ("s", "s.forall(|i| s[i].full || s.round() < 2)"),
+    ("s", "s.forall(|i| !s[i].full || s[s.coordinator()].full)"),
+    ("s", "s.forall_pairs(|i, j| !s[i].done || !s[j].full || i == j)"),
+    ("s", "s.forall_pairs(|i, j| s[i].done != s[j].done || s[i] == s[j])"),
+    ("s", "s.count(|i| s[i].full) > 0 || s.round() < 2"),
+    ("s", "s.count(|i| s[i].done) < s.n() || !s.kernel().is_empty()"),
+    ("old, s", "s.forall(|i| old[i].full == s[i].full || old.round() == 0)"),
+    ("old, s", "s.forall_pairs(|i, j| !old[i].full || s[j].done)"),
+];
+
+#[test]
+fn cached_results_are_those_of_brute_force() {
+    let claims = OVERLOOKED.iter().enumerate().map(|(k, (systems, body))| {
+        let parameters: Vec<String> = systems.split(", ").map(|name| format!("{name}: &System<Self>")).collect();
+        format!("#[property] pub fn claim_{k}({}) -> bool {{ {body} }}", parameters.join(", "))
+    });
+    let claims = claims.collect::<Vec<_>>().join("\n") + "pub fn is_done(&self) -> bool { self.done }";
+    for predicate in [
+        "true",
+        "s.forall(|i| !s[i].done) || s.round() > 1",
+        "s.forall(|i| !s[i].full) && !ho.kernel().is_empty()",
+        "ho.forall_pairs(|p, q| ho.of(p).contains(&q) || ho.of(q).contains(&p))",
+        "s.count(|i| s[i].full) != 1 && ho.uniform()",
+    ] {
+        let safety = format!("#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ {predicate} }}");
+        // With process ids in the state no two states are merged, so the reduced check has to count as the twin does.
+        let sketch = Sketch {
+            fields: ("pub full: bool, pub heard: Set<Pid>", "full: false, heard: Set::new()"),
+            update: "p.done = p.done || p.full; p.full = mailbox.len() == ctx.n(); p.heard = mailbox.senders();",
+            specs: &[&claims, &safety],
+            ..BASE
+        };
+        let case = Case { machine: Box::new(sketch.machine()), counts_rounds: true, keeps_kernel: true, first_belongs: false, phases: 3 };
+        let (machine, n) = (&*case.machine, 2);
+        assert_eq!(compare(&case, machine, n, false), Vec::<String>::new(), "{predicate}");
+        let twin = case.twin(machine, n, &Datum::Unit);
+        let reached = twin.reach(twin.start(&[Datum::Unit, Datum::Unit]).expect("there is no `#[initial]`"));
+        let figures = &run(machine, &options(n, case.phases, true, false)).expect(predicate).figures[0];
+        assert_eq!((figures.states, figures.assignments), (reached.worlds.len() as u64, reached.assignments), "{predicate}");
+        assert!(predicate != "true" || reached.violated.len() == OVERLOOKED.len(), "{:?}", reached.violated);
+    }
 }
 
 /// The text with one invariant left out, each in turn; and whole.
