@@ -1,9 +1,9 @@
-//! The subcommands `compile` and `rewrite`: their loops, progress and reports.
+//! The subcommands `compile`, `rewrite` and `reduction`: their loops, progress and reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, reduce};
+use heardof_campaign::{Source, reduce, reduced, shrink};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -52,6 +52,16 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Check random algorithms with and without reduction, and compare the results.
+    ///
+    /// For n = 1..3 the same claims must fail, after the same number of rounds. Without symmetry the numbers of states must be equal too.
+    Reduction {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 1000)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -76,6 +86,7 @@ impl Command {
             Command::Compile { files, cases, batch, common } if files.is_empty() => compile(Report::new(common), cases, batch)?,
             Command::Compile { files, common, .. } => compile_files(Report::new(common), &files)?,
             Command::Rewrite { cases, prove_every, common } => rewrite(Report::new(common), cases, prove_every)?,
+            Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
         };
         report.counts.iter().chain(&report.disagreements).for_each(|(what, count)| println!("{count:>9}  {what}"));
         println!("{} disagreements ({:.0} s)", report.disagreements.values().sum::<usize>(), report.started.elapsed().as_secs_f64());
@@ -132,7 +143,7 @@ impl Report {
         move || started.elapsed() >= limit
     }
 
-    fn show(&self, name: &str, source: &Source) -> Result<(), Failure> {
+    fn show(&self, name: &str, source: &impl ToString) -> Result<(), Failure> {
         let (path, text) = (self.options.keep.join(name), source.to_string());
         println!("// {}\n{text}", path.display());
         let written = std::fs::create_dir_all(&self.options.keep).and_then(|()| std::fs::write(&path, text));
@@ -252,4 +263,30 @@ fn summary(verdict: &Verdict, compared: usize) -> &'static str {
         Verdict::Answers(_) => "not compared: a limit is exceeded",
         Verdict::Refused(_) | Verdict::Crash(_) => "not compared: the original is refused",
     }
+}
+
+fn reduction(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    for seed in report.seeds(cases) {
+        let source = reduced::source(seed);
+        if report.options.print {
+            println!("// seed {seed}\n{source}");
+        }
+        match reduced::compare(&source) {
+            Ok(compared) => {
+                report.count("algorithms compared", usize::from(compared.sizes > 0));
+                report.count("sizes with equal verdicts", compared.sizes);
+                report.count("sizes with equal numbers of states", compared.counted);
+                report.count("counterexamples of equal length, at least one round", compared.runs);
+            }
+            Err(difference) if report.disagreement(&format!("seed {seed}"), "reduction changes a result", &difference) => {
+                let is_late = report.reduction_deadline();
+                let short = shrink(&source, &mut |text| !is_late() && reduced::compare(text).is_err());
+                report.show(&format!("reduction_{seed}.rs"), &short)?;
+                println!("repeat: {COMMAND} reduction --seed {seed} --cases 1\n");
+            }
+            Err(_) => {}
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
 }

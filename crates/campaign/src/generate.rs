@@ -5,6 +5,7 @@
 
 mod claim;
 mod expression;
+mod patterns;
 mod theme;
 
 use crate::dice::Dice;
@@ -87,17 +88,27 @@ impl Shape {
 
 /// A random text.
 pub fn generate(dice: &mut Dice) -> String {
-    let shape = Shape::random(dice);
+    source(&Shape::random(dice), dice, claim::spec)
+}
+
+/// A random algorithm with several fields, and many claims that each read a few of them.
+pub fn with_patterns(dice: &mut Dice) -> String {
+    let mut shape = Shape::random(dice);
+    shape.fields = ["a", "b", "c"].map(|name| (name.to_string(), *dice.one_of(&TYPES))).into();
+    source(&shape, dice, patterns::spec)
+}
+
+fn source(shape: &Shape, dice: &mut Dice, spec: fn(&Shape, &mut Dice, &mut String)) -> String {
     let mut out = String::from("//! A random algorithm.\n\nuse heardof::prelude::*;\n\n");
     if shape.parameter {
         out.push_str("#[derive(Data)]\npub struct Limits {\n    pub f: usize,\n}\n\n");
     }
-    state(&shape, &mut out);
-    process(&shape, dice, &mut out);
+    state(shape, &mut out);
+    process(shape, dice, &mut out);
     for k in 0..shape.rounds.len() {
-        round(&shape, k, dice, &mut out);
+        round(shape, k, dice, &mut out);
     }
-    claim::spec(&shape, dice, &mut out);
+    spec(shape, dice, &mut out);
     let _ = write!(out, "\nheardof::cli!({NAME});\n");
     out
 }

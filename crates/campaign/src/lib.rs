@@ -10,6 +10,8 @@
 //!
 //! * [`oracle`]: the prover against the checker, the certificate checker and the simulator
 //!
+//! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of both kinds.
+//!
 //! Example: `cargo run --release -p heardof-campaign -- compile --seed 7 --cases 1 --print` shows the source of seed 7 and its outcome.
 
 #![forbid(unsafe_code)]
@@ -25,6 +27,7 @@ mod panics;
 mod places;
 pub mod reading;
 mod reduce;
+pub mod reduced;
 mod rewrite;
 pub mod rewritten;
 mod shrink;

@@ -31,6 +31,7 @@ use std::time::Duration;
   cargo run --release -p heardof-campaign -- target/campaign/815.rs   # a saved algorithm
   cargo run --release -p heardof-campaign -- compile --cases 2000     # compare with rustc
   cargo run --release -p heardof-campaign -- rewrite --cases 10000    # rewrites that must keep the verdict
+  cargo run --release -p heardof-campaign -- reduction --cases 10000  # the checker with and without reduction
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]

@@ -1,5 +1,6 @@
 //! The tests of the campaign.
 
+mod reductions;
 mod rewrites;
 mod rustc;
 mod short;

@@ -1,0 +1,87 @@
+//! Compares the checker with and without its reductions: symmetry, and results that are shared between states.
+//!
+//! Both must violate the same claims, by shortest counterexamples of the same length. If the state holds a process id, no state is
+//! merged with another, so the numbers of states, successors and assignments must be equal too.
+
+use crate::dice::Dice;
+use crate::generate::with_patterns;
+use crate::panics::guarded;
+use crate::reading::read;
+use crate::synthesize::{Profile, synthesize};
+use heardof_check::{CheckError, Options, Report, check};
+use heardof_core::{Machine, Program, Sort};
+use std::collections::BTreeMap;
+
+const MAX_PROCESSES: usize = 3;
+/// A size with more successors is not compared.
+const MAX_SUCCESSORS: u64 = 10_000;
+
+/// What was compared.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Compared {
+    /// Numbers of processes.
+    pub sizes: usize,
+    /// Of them, those whose numbers of states were compared.
+    pub counted: usize,
+    /// Counterexamples of at least one round.
+    pub runs: usize,
+}
+
+/// The algorithm of a seed: mostly one with claims that aim at the caches, else one from the table of operations.
+pub fn source(seed: u64) -> String {
+    if seed % 4 == 3 { synthesize(seed, Profile::Checkable).0.to_string() } else { with_patterns(&mut Dice::new(seed)) }
+}
+
+/// Compares the results for n = 1..3, as far as they are within the limits. Nothing is compared if the source is refused.
+///
+/// # Errors
+/// The first difference, or a panic of the checker.
+pub fn compare(source: &str) -> Result<Compared, String> {
+    let mut compared = Compared::default();
+    let Some(program) = read(source).ok().and_then(|algorithm| Program::new(&algorithm).ok()) else { return Ok(compared) };
+    let is_asymmetric = program.algorithm().state.any(&|sort| *sort == Sort::Pid);
+    for n in 1..=MAX_PROCESSES {
+        let limits = Options { limit_asked: Some(MAX_SUCCESSORS), limit_states: MAX_SUCCESSORS, threads: 1, ..Options::default() };
+        let options = |reduce| Options { n: Some(n..=n), phases: Some(2), reduce, ..limits.clone() };
+        let [reduced, plain] = [true, false].map(|reduce| guarded(|| check(&program, &options(reduce), &|_| {})));
+        let (reduced, plain) = match (reduced?, plain?) {
+            (Err(CheckError::TooLarge { .. }), _) | (_, Err(CheckError::TooLarge { .. })) => break,
+            (Ok(report), _) | (_, Ok(report)) if report.figures.is_empty() => break,
+            (Ok(reduced), Ok(plain)) if reduced.notes.iter().chain(&plain.notes).any(|note| note.starts_with("left out")) => break,
+            (Ok(reduced), Ok(plain)) => (reduced, plain),
+            // Which function panics first depends on the order of the states.
+            (Err(_), Err(_)) => break,
+            (Err(error), Ok(_)) | (Ok(_), Err(error)) => return Err(format!("n = {n}: only one of the checks fails: {error}")),
+        };
+        for violation in &reduced.violations {
+            violation.run.replay(&program).map_err(|error| format!("n = {n}: `{}` does not replay: {error}", violation.property))?;
+        }
+        // The successors that were generated before a step got stuck depend on their order.
+        let is_stuck = |report: &Report| report.violations.iter().any(|violation| violation.kind == "stuck");
+        if is_stuck(&reduced) && is_stuck(&plain) {
+            break;
+        }
+        let (found, expected) = (lengths(&reduced), lengths(&plain));
+        if found != expected {
+            return Err(format!("n = {n}: counterexamples {found:?}, and without reduction {expected:?}"));
+        }
+        if is_asymmetric && counts(&reduced) != counts(&plain) {
+            return Err(format!("n = {n}: figures {:?}, and without reduction {:?}", counts(&reduced), counts(&plain)));
+        }
+        compared.sizes += 1;
+        compared.counted += usize::from(is_asymmetric);
+        compared.runs += found.values().filter(|rounds| **rounds > Some(0)).count();
+    }
+    Ok(compared)
+}
+
+/// The violated claims, with the rounds of the counterexample where breadth-first search makes it a shortest one.
+fn lengths(report: &Report) -> BTreeMap<(&str, &str), Option<usize>> {
+    let rounds = |v: &heardof_check::Violation| ["property", "invariant", "lemma"].contains(&v.kind).then_some(v.run.rounds.len());
+    report.violations.iter().map(|violation| ((violation.property.as_str(), violation.kind), rounds(violation))).collect()
+}
+
+/// States, successors and assignments of each row.
+fn counts(report: &Report) -> Vec<(u64, u128, u128)> {
+    report.figures.iter().map(|row| (row.states, row.successors, row.assignments)).collect()
+}
