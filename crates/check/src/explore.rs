@@ -1,6 +1,6 @@
 //! Breadth-first exploration of the states reachable from one initial configuration.
 
-use crate::hash::{FastMap, States};
+use crate::hash::{BATCH, FastMap, States};
 use crate::joint::{Covered, Numbered, Trouble};
 use crate::judge::{Judge, Together};
 use crate::limits::Limit;
@@ -223,7 +223,8 @@ fn expand(
 ) -> Result<(), Halt> {
     let Explored { states, parents, generated, firsts, found, .. } = explored;
     // The steps that two-state properties are still to be looked at for.
-    let mut edges: Vec<u32> = vec![];
+    let mut edges: Vec<u32> = Vec::with_capacity(if steps.is_empty() { 0 } else { BATCH * row.len() });
+    let mut pending: Vec<u32> = Vec::with_capacity(BATCH * row.len());
 
     let page = judge.page(stepper, stepper.round(row)).map_err(|why| Halt::Function("coordinator", why))?;
     let n = stepper.set.n;
@@ -231,10 +232,10 @@ fn expand(
     let mut seen: Vec<(usize, u32)> = vec![];
     let covered = stepper.successors(row, firsts, rule, &mut |aligned, canonical| {
         *generated += 1;
-        let (_, new) = states.insert(canonical);
-        if new {
-            parents.push(number as u32);
-            depths.push(depth + 1);
+        pending.extend_from_slice(canonical);
+        if pending.len() == BATCH * row.len() {
+            states.insert_all(&pending);
+            pending.clear();
         }
         if !check_steps || (local && judge.steps_known(page, row, aligned)) {
             return;
@@ -250,6 +251,9 @@ fn expand(
             edges.extend_from_slice(aligned);
         }
     });
+    states.insert_all(&pending);
+    parents.resize(states.len(), number as u32);
+    depths.resize(states.len(), depth + 1);
     let round = 1 << (stepper.round(row) % stepper.rounds);
     explored.due |= round;
     if !matches!(covered, Ok(Covered { assignments: 0, .. })) {

@@ -151,25 +151,50 @@ impl States {
     /// The number of `row`, and whether it is new.
     pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
         debug_assert_eq!(row.len(), self.width);
-        match self.find(row) {
-            (_, Ok(k)) => (k, false),
-            (hash, Err(place)) => {
+        self.insert_hashed(row, hash_of(row))
+    }
+    #[inline]
+    fn insert_hashed(&mut self, row: &[u32], hash: u64) -> (usize, bool) {
+        match self.find(row, hash) {
+            Ok(k) => (k, false),
+            Err(place) => {
                 self.words.extend_from_slice(row);
                 (self.index.add(place, hash), true)
             }
         }
     }
+    /// Inserts rows that follow each other in `rows`.
+    pub fn insert_all(&mut self, rows: &[u32]) {
+        for batch in rows.chunks(BATCH * self.width) {
+            let mut hashes = [0; BATCH];
+            let hashes = &mut hashes[..batch.len() / self.width];
+            hashes.iter_mut().zip(batch.chunks_exact(self.width)).for_each(|(hash, row)| *hash = hash_of(row));
+            // Most buckets are not in the processor's cache. These reads do not depend on each other, so their misses overlap.
+            std::hint::black_box(hashes.iter().fold(0, |sum, hash| sum ^ self.index.buckets[self.index.home(*hash)]));
+            for (hash, row) in hashes.iter().zip(batch.chunks_exact(self.width)) {
+                self.insert_hashed(row, *hash);
+            }
+        }
+    }
     /// The number of `row`, if it is there.
     pub fn get(&self, row: &[u32]) -> Option<usize> {
-        self.find(row).1.ok()
+        self.find(row, hash_of(row)).ok()
     }
     #[inline]
-    fn find(&self, row: &[u32]) -> (u64, Result<usize, usize>) {
-        let mut hasher = Fast::default();
-        row.iter().for_each(|word| hasher.write_u32(*word));
+    fn find(&self, row: &[u32], hash: u64) -> Result<usize, usize> {
         // Rows are short: comparing word by word is cheaper than the call that `==` on slices makes.
-        (hasher.0, self.index.find(hasher.0, |k| self.row(k).iter().zip(row).all(|(a, b)| a == b)))
+        self.index.find(hash, |k| self.row(k).iter().zip(row).all(|(a, b)| a == b))
     }
+}
+
+/// The rows that [`States::insert_all`] looks up together.
+pub const BATCH: usize = 32;
+
+#[inline]
+fn hash_of(row: &[u32]) -> u64 {
+    let mut hasher = Fast::default();
+    row.iter().for_each(|word| hasher.write_u32(*word));
+    hasher.0
 }
 
 #[cfg(test)]
@@ -189,5 +214,8 @@ mod tests {
         assert_eq!(states.len(), twin.len());
         assert!(twin.iter().all(|(row, k)| states.row(*k) == row && states.get(row) == Some(*k)));
         assert_eq!(states.get(&[5000, 0]), None);
+        let mut together = States::new(2);
+        together.insert_all(&(0..20_000).flat_map(|k| [k * 7919 % 1009, k % 13]).collect::<Vec<_>>());
+        assert_eq!(together.words, states.words);
     }
 }

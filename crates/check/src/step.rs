@@ -87,7 +87,7 @@ pub struct Stepper<'m> {
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
     situations: Situations,
-    updates: FastMap<Vec<u32>, Rc<Vec<u32>>>,
+    updates: FastMap<Vec<u32>, outcomes::Updated>,
     by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
     by_inbox: FastMap<(u64, u32), Rc<Outcomes>>,
     pub(crate) shapes: Shapes,

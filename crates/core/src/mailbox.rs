@@ -4,7 +4,7 @@ use crate::value::JoinSemilattice;
 use crate::{Map, Pid, Set};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// A script for the nondeterministic choices of a step: the n-th choice takes the n-th entry, or 0 beyond the end.
 ///
@@ -16,17 +16,29 @@ pub struct Tape {
     script: Vec<usize>,
     seed: Option<u8>,
     taken: Mutex<Vec<(usize, usize)>>,
+    unread: OnceLock<Unread>,
+}
+
+/// The arguments that a run of `update` has certainly not read, so that other values of them give the same run. **No stable API.**
+#[doc(hidden)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+#[non_exhaustive]
+pub struct Unread {
+    /// The mailbox.
+    pub mailbox: bool,
+    /// The request.
+    pub request: bool,
 }
 
 impl Tape {
     /// A tape that answers with `script`.
     pub fn new(script: Vec<usize>) -> Arc<Tape> {
-        Arc::new(Tape { script, seed: None, taken: Mutex::default() })
+        Arc::new(Tape { script, ..Tape::default() })
     }
     /// A tape that resolves ties and choices as a node does in a round with this seed. A recording does not contain the seed: a replay
     /// tries each until it gets the recorded state.
     pub fn seeded(seed: u8) -> Arc<Tape> {
-        Arc::new(Tape { script: vec![], seed: Some(seed), taken: Mutex::default() })
+        Arc::new(Tape { seed: Some(seed), ..Tape::default() })
     }
     /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
     pub(crate) fn choose_element(&self, len: usize, drawn: impl FnOnce(u8) -> usize) -> usize {
@@ -41,6 +53,14 @@ impl Tape {
         assert!(choice < arity, "choice {choice} of {arity}");
         taken.push((choice, arity));
         choice
+    }
+    /// What the run with this tape has not read. Only the evaluator reports it; compiled code may have read everything.
+    #[doc(hidden)]
+    pub fn unread(&self) -> Unread {
+        self.unread.get().copied().unwrap_or_default()
+    }
+    pub(crate) fn report_unread(&self, unread: Unread) {
+        self.unread.get_or_init(|| unread);
     }
     /// What was chosen so far.
     pub fn script(&self) -> Vec<usize> {

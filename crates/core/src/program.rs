@@ -182,6 +182,7 @@ impl Program {
         Frame::run(self, Sight::of(None, Some(mailbox), ctx), |frame| {
             let result = frame.start(&self.rounds[k].update, [std::mem::replace(state, AnyValue::UNIT)]);
             *state = frame.first();
+            mailbox.tape().inspect(|tape| tape.report_unread(frame.unread()));
             result.map(|_| ())
         })
     }

@@ -8,7 +8,7 @@ use crate::fault::Heard;
 use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
 use heardof_core::machine::Stuck;
-use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::mailbox::{Mailbox, Tape, Unread};
 use heardof_core::{Datum, Pid};
 use std::rc::Rc;
 
@@ -44,6 +44,15 @@ pub struct Outcomes {
     pub assignments: u128,
 }
 
+/// The results of `update` on one mailbox.
+#[derive(Clone)]
+pub(super) struct Updated {
+    /// The next local states.
+    locals: Rc<Vec<u32>>,
+    /// No run has read the mailbox, so every other mailbox has the same results.
+    ignores_mailbox: bool,
+}
+
 /// Runs of `update`: the next local state, and how ties were broken.
 pub type Runs = Vec<(u32, Vec<usize>)>;
 
@@ -66,25 +75,17 @@ impl Stepper<'_> {
         self.signals.poll()?;
         let mailboxes = self.mailboxes(p.index(), s, mask, safe);
         if let [mailbox] = mailboxes.as_slice() {
-            return self.update(p, s, local, mailbox, coin, apart).map(Some);
+            return Ok(Some(self.update(p, s, local, mailbox, coin, apart)?.locals));
         }
         let mut results = vec![];
         for mailbox in &mailboxes {
-            results.extend_from_slice(&self.update(p, s, local, mailbox, coin, apart)?);
+            results.extend_from_slice(&self.update(p, s, local, mailbox, coin, apart)?.locals);
         }
         Ok((!mailboxes.is_empty()).then(|| Rc::new(distinct(results))))
     }
 
     /// The next local states of `p` when it hears exactly these messages: one for each coin, each request and each way to break ties.
-    fn update(
-        &mut self,
-        p: Pid,
-        s: &Situation,
-        local: u32,
-        heard: &[Heard],
-        coin: Option<bool>,
-        apart: u64,
-    ) -> Result<Rc<Vec<u32>>, Stuck> {
+    fn update(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], coin: Option<bool>, apart: u64) -> Result<Updated, Stuck> {
         let key = self.mailbox_key(p, s, local, heard, coin, apart);
         if let Some(found) = self.updates.get(&key) {
             return Ok(found.clone());
@@ -92,6 +93,7 @@ impl Stepper<'_> {
         let mut results = vec![];
         let draws = s.draws[p.index()];
         let reads_request = self.may_read_request(s.round, |round| &round.update);
+        let mut ignores_mailbox = true;
         // For each side of the coin: `update` has run with it, and another request cannot change the result.
         let mut is_covered = [false; 2];
         for request in 0..=self.set.requests.len() {
@@ -103,8 +105,9 @@ impl Stepper<'_> {
                 if is_covered[usize::from(toss)] {
                     continue;
                 }
-                let (runs, drew) = self.runs(p, s, local, heard, draw)?;
-                if !reads_request {
+                let (runs, drew, unread) = self.observed_runs(p, s, local, heard, draw)?;
+                ignores_mailbox &= unread.mailbox;
+                if !reads_request || unread.request {
                     is_covered[usize::from(toss)] = true;
                     is_covered[usize::from(!toss)] |= !drew;
                 }
@@ -114,7 +117,7 @@ impl Stepper<'_> {
                 }
             }
         }
-        let results = Rc::new(distinct(results));
+        let results = Updated { locals: Rc::new(distinct(results)), ignores_mailbox };
         self.updates.insert(key, results.clone());
         Ok(results)
     }
@@ -122,21 +125,30 @@ impl Stepper<'_> {
     /// Every run of `update` with these messages, this coin and this request: the next local state and how ties were broken; and whether
     /// the coin was looked at.
     pub fn runs(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], draw: Draw) -> Result<(Runs, bool), Stuck> {
-        let mailbox: Mailbox<Datum> = heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+        self.observed_runs(p, s, local, heard, draw).map(|(runs, drew, _)| (runs, drew))
+    }
+
+    /// The same, and what none of the runs has read.
+    fn observed_runs(&mut self, p: Pid, s: &Situation, local: u32, heard: &[Heard], draw: Draw) -> Result<(Runs, bool, Unread), Stuck> {
+        let mut unread = Unread::default();
+        (unread.mailbox, unread.request) = (self.set.facts.shares_results, self.set.facts.shares_results);
+        let mut mailbox: Mailbox<Datum> = heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
         let (mut results, mut drew, mut script) = (vec![], false, Some(vec![]));
         while let Some(next) = script {
             self.signals.poll()?;
             let tape = Tape::new(next);
             let moment = self.moment(p, s.round, draw)?;
-            let mailbox = mailbox.clone().with_ties(tape.clone());
+            mailbox = mailbox.with_ties(tape.clone());
             let state = self.set.machine.update(s.round % self.rounds, self.locals.value(local), &mailbox, &moment)?;
             drew |= moment.drew.get();
+            unread.mailbox &= tape.unread().mailbox;
+            unread.request &= tape.unread().request;
             // Most steps change nothing, and comparing is cheaper than hashing.
             let next = if state == *self.locals.value(local) { local } else { self.locals.number(state) };
             results.push((next, tape.script()));
             script = tape.next_script();
         }
-        Ok((results, drew))
+        Ok((results, drew, unread))
     }
 
     /// Mailboxes that the text cannot tell apart have the same key.
@@ -191,6 +203,10 @@ impl Stepper<'_> {
     /// The next local states of `p` under any heard-of set.
     fn unrestricted(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Rc<Vec<u32>>, Stuck> {
         let apart = self.told_apart(s.round)?;
+        let alone = self.update(p, s, local, &[], None, apart)?;
+        if alone.ignores_mailbox {
+            return Ok(alone.locals);
+        }
         // A message may be made up in the name of a silent process, but not of a halted one.
         let is_silent = |q: &usize| !self.set.fault.is_benign() && self.speaking(s) >> q & 1 == 1 && s.incoming[p.index()][*q] == 0;
         let silent = (0..self.set.n).filter(is_silent).fold(0u64, |mask, q| mask | 1 << q);

@@ -1,7 +1,7 @@
 //! Conversions between the values of tools and those of the evaluator, cached for each thread.
 //!
-//! A checker passes the same states and messages again and again, and states share most of their fields. Values are immutable and
-//! reference-counted, so the address of their parts identifies them. An entry holds both forms, which keeps the addresses from being reused.
+//! A checker passes the same states and messages again and again, and states share most of their fields. A datum is immutable and
+//! reference-counted, so the address of its parts identifies it. An entry holds the datum, which keeps the address from being reused.
 
 use super::format::Format;
 use super::value::{AnyValue, Bare};
@@ -12,9 +12,10 @@ use std::sync::Arc;
 /// A cache starts small, so that short runs do not pay for it, and grows while it misses.
 const MIN_ENTRIES: usize = 1 << 9;
 const MAX_ENTRIES: usize = 1 << 16;
+const MIX: u64 = 0x9e37_79b9_7f4a_7c15;
 
 struct Entry {
-    /// The number of the program, and the addresses of the format and of the parts of the value that was converted.
+    /// The number of the program, the address of the format, and the address of a datum's parts or the digest of a value.
     key: (u64, usize, usize),
     datum: Datum,
     value: AnyValue,
@@ -33,7 +34,7 @@ thread_local! {
 
 impl Cache {
     fn place(&self, (_, format, parts): (u64, usize, usize)) -> usize {
-        (((parts ^ format << 3) as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 40) as usize & self.entries.len().saturating_sub(1)
+        (((parts ^ format << 3) as u64).wrapping_mul(MIX) >> 40) as usize & self.entries.len().saturating_sub(1)
     }
 
     fn get(&self, key: (u64, usize, usize)) -> Option<&Entry> {
@@ -76,18 +77,34 @@ pub(super) fn value(program: u64, format: &Format, datum: &Datum) -> Option<AnyV
     })
 }
 
-/// A value of a format of the program with this number, for tools.
+/// A value of a format of the program with this number, for tools. Equal values mostly share their parts, which makes them cheap to
+/// compare and to convert back.
 pub(super) fn datum(program: u64, format: &Format, value: &AnyValue) -> Datum {
-    let parts = match &value.bare {
-        Bare::Set(elements) => Arc::as_ptr(elements).addr(),
-        Bare::Map(entries) => Arc::as_ptr(entries).addr(),
-        _ => return format.datum(value),
-    };
-    let key = (program, std::ptr::from_ref(format).addr(), parts);
-    let cached = |cache: &Cache| cache.get(key).filter(|entry| entry.value.layers == value.layers).map(|entry| entry.datum.clone());
+    if !matches!(value.bare, Bare::Fields(_) | Bare::Variant(..) | Bare::Set(_) | Bare::Map(_)) {
+        return format.datum(value);
+    }
+    let key = (program, std::ptr::from_ref(format).addr(), digest(value, 0) as usize);
+    let cached = |cache: &Cache| cache.get(key).filter(|entry| entry.value == *value).map(|entry| entry.datum.clone());
     BY_VALUE.with_borrow(cached).unwrap_or_else(|| {
         let datum = format.datum(value);
         BY_VALUE.with_borrow_mut(|cache| cache.insert(Entry { key, datum: datum.clone(), value: value.clone() }));
         datum
     })
+}
+
+/// A quick hash of a value, continued from `start`.
+fn digest(value: &AnyValue, start: u64) -> u64 {
+    let mix = |word: u64| (start.rotate_left(26) ^ word ^ u64::from(value.layers) << 32).wrapping_add(1).wrapping_mul(MIX);
+    let all = |parts: &[AnyValue], word: usize| parts.iter().fold(mix(word as u64), |hash, part| digest(part, hash));
+    match &value.bare {
+        Bare::None | Bare::Unit | Bare::Text(_) | Bare::Made(_) => mix(0),
+        Bare::Bool(b) => mix((*b).into()),
+        Bare::Nat(k) => mix(*k),
+        Bare::Int(k) => mix(k.cast_unsigned()),
+        Bare::Pid(p) => mix(p.index() as u64),
+        Bare::Phase(p) => mix(p.number() as u64),
+        Bare::Fields(parts) | Bare::Set(parts) => all(parts, parts.len()),
+        Bare::Variant(k, parts) => all(parts, *k as usize),
+        Bare::Map(entries) => entries.iter().fold(mix(entries.len() as u64), |hash, (key, value)| digest(value, digest(key, hash))),
+    }
 }

@@ -49,8 +49,10 @@ impl Program {
     }
     fn mailbox(&self, k: usize, mailbox: &Mailbox<Datum>) -> Result<Mailbox<AnyValue>, Stuck> {
         let format = &self.rounds[k].message;
-        let messages = mailbox.iter().map(|(q, m)| Ok((q, self.given(format, m, "message")?))).collect::<Result<Vec<_>, Stuck>>()?;
-        let messages: Mailbox<AnyValue> = messages.into_iter().collect();
+        let mut messages = Mailbox::default();
+        for (q, m) in mailbox.iter() {
+            messages.deliver(q, self.given(format, m, "message")?);
+        }
         Ok(match mailbox.tape() {
             Some(tape) => messages.with_ties(tape.clone()),
             None => messages,

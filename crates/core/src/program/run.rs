@@ -15,6 +15,7 @@ use super::subject::Subjects;
 use super::value::{AnyValue, Bare};
 use super::{Program, answer};
 use crate::ir::Op;
+use crate::mailbox::Unread;
 use crate::semantics::Stuck;
 use crate::{Datum, Mailbox, Map, Outbox, Pid, Progress};
 use std::cell::Cell;
@@ -72,6 +73,8 @@ pub(super) struct Frame<'a> {
     registers: usize,
     /// The bodies of closures and helpers evaluated so far.
     instances: u32,
+    /// What the step has not read so far.
+    unread: Cell<Unread>,
 }
 
 impl<'a> Frame<'a> {
@@ -84,7 +87,8 @@ impl<'a> Frame<'a> {
     /// The same for code that was compiled apart from the program, with helpers of its own.
     #[inline]
     pub(super) fn run_with<T>(program: &'a Program, helpers: &'a [Routine], sight: Sight<'a>, step: impl FnOnce(&mut Self) -> T) -> T {
-        let mut frame = Frame { program, helpers, sight, memory: MEMORY.take().unwrap_or_default(), base: 0, registers: 0, instances: 0 };
+        let (memory, unread) = (MEMORY.take().unwrap_or_default(), Cell::new(Unread { mailbox: true, request: true }));
+        let mut frame = Frame { program, helpers, sight, memory, base: 0, registers: 0, instances: 0, unread };
         let result = step(&mut frame);
         let mut memory = frame.memory;
         memory.stack.clear();
@@ -141,6 +145,23 @@ impl<'a> Frame<'a> {
         }
     }
 
+    pub(super) fn unread(&self) -> Unread {
+        self.unread.get()
+    }
+
+    /// The mailbox of the round. Every read has to go through here: the checker skips all other mailboxes if a step reads none.
+    #[inline]
+    fn own_mailbox(&self) -> Option<&'a Mailbox<AnyValue>> {
+        self.unread.update(|unread| Unread { mailbox: false, ..unread });
+        self.sight.mailbox
+    }
+
+    /// The request. Every read has to go through here, for the same reason.
+    fn request(&self) -> Step<AnyValue> {
+        self.unread.update(|unread| Unread { request: false, ..unread });
+        Ok(AnyValue::option(self.ctx()?.request().map(|request| request.0.clone())))
+    }
+
     fn ctx(&self) -> Step<&'a Surroundings> {
         self.sight.ctx.map_or_else(|| wrong("no context here"), Ok)
     }
@@ -172,7 +193,7 @@ impl<'a> Frame<'a> {
     #[inline]
     fn message(&self, register: Register) -> Step<&AnyValue> {
         let index = self.register(register);
-        match ((index >> 32).checked_sub(1), self.sight.mailbox) {
+        match ((index >> 32).checked_sub(1), self.own_mailbox()) {
             (None, Some(mailbox)) => Ok(mailbox.at(index as u32 as usize)),
             (None, None) => wrong("no mailbox here"),
             (Some(made), _) => Ok(self.memory.mailboxes[made as usize].at(index as u32 as usize)),

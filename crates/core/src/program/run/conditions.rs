@@ -58,7 +58,7 @@ impl<'a> Frame<'a> {
             })?,
             Count::N => self.ctx()?.n() as u64,
             Count::Round => self.ctx()?.round() as u64,
-            Count::Heard(Messages::Own) => match self.sight.mailbox {
+            Count::Heard(Messages::Own) => match self.own_mailbox() {
                 Some(mailbox) => mailbox.len() as u64,
                 None => return wrong("no mailbox here"),
             },

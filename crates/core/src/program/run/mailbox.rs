@@ -40,7 +40,7 @@ impl<'a> Frame<'a> {
                 _ => return wrong("not a mailbox"),
             },
         };
-        match (made.checked_sub(1), self.sight.mailbox) {
+        match (made.checked_sub(1), self.own_mailbox()) {
             (None, Some(mailbox)) => Ok(Heard::Own(mailbox)),
             (None, None) => wrong("no mailbox here"),
             (Some(k), _) => Ok(Heard::Made(made.into(), self.memory.mailboxes[k as usize].clone())),

@@ -16,7 +16,7 @@ impl<'a> Frame<'a> {
             Method::Id => AnyValue::pid(self.ctx()?.id()),
             Method::Coordinator => AnyValue::pid(self.ctx()?.coordinator()),
             Method::Phase => AnyValue::phase(self.ctx()?.phase()),
-            Method::Request => AnyValue::option(self.ctx()?.request().map(|request| request.0.clone())),
+            Method::Request => self.request()?,
             Method::AllProcesses => AnyValue::pids(&self.ctx()?.processes()),
             Method::Choose(set) => {
                 let set = self.eval(set)?;
