@@ -50,6 +50,8 @@ pub struct Together {
     pub specs: Vec<usize>,
     /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there are such conjuncts.
     tables: [Option<(usize, Footprint)>; 3],
+    /// The function and the conjunct, if only one conjunct is on two processes. Its own table is smaller than a joint one.
+    only_pair: Option<(usize, usize)>,
     /// The functions with conjuncts that read more.
     whole: Vec<usize>,
 }
@@ -76,12 +78,7 @@ pub struct VerdictKey {
 
 impl VerdictKey {
     fn processes(self) -> impl Iterator<Item = usize> {
-        let mut rest = self.following;
-        std::iter::from_fn(move || {
-            let p = (rest != 0).then(|| rest.trailing_zeros() as usize)?;
-            rest &= rest - 1;
-            Some(p)
-        })
+        members(self.following)
     }
     fn page(self, scope: Scope) -> usize {
         self.pages[scope as usize]
@@ -200,9 +197,13 @@ impl<'a> Judge<'a> {
             let parts = specs.iter().flat_map(|spec| &self.parts[*spec]).filter(|part| place(part.reads) == Some(n));
             Some((after_all + 3 * k + n, parts.map(|part| part.footprint).reduce(Footprint::union)?))
         };
-        let tables = [table(0), table(1), table(2).map(|(table, footprint)| (table, footprint.both_ways()))];
+        let parts = specs.iter().flat_map(|spec| (0..self.parts[*spec].len()).map(move |part| (*spec, part)));
+        let pairs: Vec<_> = parts.filter(|(spec, part)| self.parts[*spec][*part].reads == Reads::Two).collect();
+        let only_pair = if let [only] = pairs[..] { Some(only) } else { None };
+        let two = table(2).filter(|_| only_pair.is_none()).map(|(table, footprint)| (table, footprint.both_ways()));
+        let tables = [table(0), table(1), two];
         let whole = specs.iter().copied().filter(|spec| self.is_whole(*spec)).collect();
-        Together { specs, tables, whole }
+        Together { specs, tables, only_pair, whole }
     }
 
     /// Where the verdicts on the rows of a round are kept.
@@ -249,8 +250,10 @@ impl<'a> Judge<'a> {
         let key = &mut self.whole_key;
         key.clear();
         for row in std::iter::once(old).chain(new) {
-            let is_byzantine = |p: usize| stepper.set.fault.byzantine >> p & 1 == 1;
-            key.extend((0..n).map(|p| if is_byzantine(p) { u32::MAX } else { self.projections.number(stepper, fields, row[p]) }));
+            let start = key.len();
+            key.extend(row[..n].iter().copied());
+            self.projections.replace(stepper, fields, &mut key[start..]);
+            members(stepper.set.fault.byzantine).for_each(|p| key[start + p] = u32::MAX);
             if is_nameless {
                 key.sort_unstable();
             }
@@ -313,6 +316,11 @@ impl<'a> Judge<'a> {
                     return Ok(false);
                 }
             }
+        }
+        if let Some((spec, part)) = due.only_pair
+            && !self.pairs_hold(stepper, page, (spec, part), row, firsts).map_err(|why| (spec, why))?
+        {
+            return Ok(false);
         }
         for spec in &due.whole {
             let at = |why| (*spec, why);
@@ -392,16 +400,43 @@ impl<'a> Judge<'a> {
                 }
                 Ok(true)
             }
-            Reads::Two => {
-                for (p, q) in page.processes().flat_map(|p| page.processes().map(move |q| (p, q))) {
-                    if !self.two(stepper, spec, part, row, firsts, p, q)? {
-                        return Ok(false);
-                    }
-                }
-                Ok(true)
-            }
+            Reads::Two => self.pairs_hold(stepper, page, (spec, part), row, firsts),
             Reads::Whole => on_processes(stepper, &self.parts[spec][part].body, &[], row, firsts),
         }
+    }
+
+    /// Whether a conjunct on two processes holds for all ordered pairs.
+    fn pairs_hold(
+        &mut self,
+        stepper: &Stepper<'_>,
+        page: VerdictKey,
+        (spec, part): (usize, usize),
+        row: &[u32],
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
+        let Conjunct { body, footprint, .. } = &self.parts[spec][part];
+        let (Footprint { fields, scope }, n) = (usable(stepper, *footprint), stepper.set.n);
+        let [left, right] = fields.map(|fields| {
+            let mut words = [0; MAX_N];
+            words[..n].copy_from_slice(&row[..n]);
+            self.projections.replace(stepper, fields, &mut words[..n]);
+            words
+        });
+        // Processes with equal projections have equal verdicts, unless the conjunct reads their ids.
+        let distinct = |words: &[u32; MAX_N]| {
+            let is_first = |p: &usize| scope != Scope::Fields || page.processes().find(|q| words[*q] == words[*p]) == Some(*p);
+            page.processes().filter(is_first).fold(0, |mask, p| mask | 1 << p)
+        };
+        let partners = distinct(&right);
+        for p in members(distinct(&left)) {
+            for q in members(partners) {
+                let at = page.locate(self.tables[spec] + 2 * part, scope, page.classes(p, q), (left[p], right[q]));
+                if !self.verdicts.get_or(at, || on_processes(stepper, body, &[p, q], row, firsts))? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     /// Whether a conjunct on one process, and perhaps the coordinator, holds for process `p`.
@@ -482,6 +517,16 @@ impl<'a> Judge<'a> {
         }
         Ok(true)
     }
+}
+
+/// The processes of a mask.
+#[inline]
+fn members(mut mask: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let p = (mask != 0).then(|| mask.trailing_zeros() as usize)?;
+        mask &= mask - 1;
+        Some(p)
+    })
 }
 
 /// The footprint under which a verdict may be cached.

@@ -89,7 +89,9 @@ pub struct Stepper<'m> {
     situations: Situations,
     updates: FastMap<Vec<u32>, outcomes::Updated>,
     by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
-    by_inbox: FastMap<(u64, u32), Rc<Outcomes>>,
+    /// By inbox, rule and process number: the number in `distinct_outcomes`.
+    by_inbox: FastMap<(u32, u32, u32), u32>,
+    distinct_outcomes: Interner<Rc<Outcomes>>,
     pub(crate) shapes: Shapes,
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
     admitted: FastMap<[u64; 7], bool>,
@@ -118,6 +120,7 @@ impl<'m> Stepper<'m> {
             updates: FastMap::default(),
             by_messages: FastMap::default(),
             by_inbox: FastMap::default(),
+            distinct_outcomes: Interner::default(),
             shapes: Shapes::default(),
             all_choices: FastMap::default(),
             admitted: FastMap::default(),

@@ -135,7 +135,7 @@ pub struct Check {
     /// Starts from every state that satisfies the invariants, reachable or not, and takes each round once
     #[arg(long)]
     pub induction: bool,
-    /// Disables symmetry reduction: slower, with the same verdict
+    /// Disables symmetry reduction and the sharing of results between states: slower, with the same verdict
     #[arg(long)]
     pub no_reduction: bool,
     /// Skips liveness: checks only safety and invariants

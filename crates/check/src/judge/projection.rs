@@ -29,6 +29,19 @@ impl Projections {
         known.copied().filter(|number| *number != UNKNOWN).unwrap_or_else(|| self.project(stepper, fields, proc))
     }
 
+    /// Replaces each process number of `words` in the same way.
+    #[inline]
+    pub fn replace(&mut self, stepper: &Stepper<'_>, fields: Fields, words: &mut [u32]) {
+        if fields == Fields::ALL {
+            return;
+        }
+        let position = self.0.iter().position(|projection| projection.fields == fields);
+        for word in words {
+            let known = position.and_then(|k| self.0[k].numbers.get(*word as usize)).copied().filter(|number| *number != UNKNOWN);
+            *word = known.unwrap_or_else(|| self.project(stepper, fields, *word));
+        }
+    }
+
     #[cold]
     fn project(&mut self, stepper: &Stepper<'_>, fields: Fields, proc: u32) -> u32 {
         let position = self.0.iter().position(|projection| projection.fields == fields).unwrap_or_else(|| {

@@ -37,6 +37,7 @@ pub fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
 }
 
 /// The distinct outcomes of a process, and the number of heard-of sets that give them.
+#[derive(PartialEq, Eq, Hash)]
 pub struct Outcomes {
     /// Process numbers, in the order of their local states.
     pub procs: Vec<u32>,
@@ -180,9 +181,9 @@ impl Stepper<'_> {
         rule_number: u32,
         view: &Viewed<'_>,
     ) -> Result<Rc<Outcomes>, Stuck> {
-        let key = (u64::from(s.inboxes[p.index()]) << 32 | u64::from(rule_number), proc);
+        let key = (s.inboxes[p.index()], rule_number, proc);
         if let Some(found) = self.by_inbox.get(&key).filter(|_| !rule.reads_state) {
-            return Ok(found.clone());
+            return Ok(self.distinct_outcomes.value(*found).clone());
         }
         let (locals, assignments) = if rule.is_trivial() {
             (self.unrestricted(p, s, self.now(proc))?, self.unrestricted_pairs(p.index(), s))
@@ -195,7 +196,7 @@ impl Stepper<'_> {
         };
         let outcomes = Rc::new(Outcomes { procs: locals.iter().map(|local| self.moved(proc, *local)).collect(), assignments });
         if !rule.reads_state {
-            self.by_inbox.insert(key, outcomes.clone());
+            self.by_inbox.insert(key, self.distinct_outcomes.number(outcomes.clone()));
         }
         Ok(outcomes)
     }

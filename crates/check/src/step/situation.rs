@@ -193,6 +193,7 @@ impl Stepper<'_> {
         self.situations.all.clear();
         self.situations.inboxes = Interner::default();
         self.by_inbox.clear();
+        self.distinct_outcomes = Interner::default();
         self.shapes.forget_inboxes();
     }
 }
