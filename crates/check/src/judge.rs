@@ -292,7 +292,7 @@ impl<'a> Judge<'a> {
         let first = |why| (due.specs.first().copied().unwrap_or(0), why);
         let page = self.page(stepper, round).map_err(first)?;
         let [one, led, two] = due.tables;
-        let leader = if led.is_some() { Some(row[stepper.coordinator(round).map_err(first)?.index()]) } else { None };
+        let leader = if led.is_some() { leader(stepper, row).map_err(first)? } else { None };
         let mut projected = [0; MAX_N];
         let two = two.map(|(table, footprint)| {
             let Footprint { fields: [fields, _], scope } = usable(stepper, footprint);
@@ -452,7 +452,7 @@ impl<'a> Judge<'a> {
         let round = stepper.round(row);
         let page = self.page(stepper, round)?;
         let leader = match self.parts[spec][part].reads {
-            Reads::Leader => Some(row[stepper.coordinator(round)?.index()]),
+            Reads::Leader => leader(stepper, row)?,
             _ => None,
         };
         let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
@@ -517,6 +517,11 @@ impl<'a> Judge<'a> {
         }
         Ok(true)
     }
+}
+
+/// The word of the coordinator, unless `coordinator` returns a process that does not exist.
+fn leader(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<Option<u32>, Stuck> {
+    Ok(row[..stepper.set.n].get(stepper.coordinator(stepper.round(row))?.index()).copied())
 }
 
 /// The processes of a mask.

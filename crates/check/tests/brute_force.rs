@@ -428,6 +428,15 @@ fn cached_results_are_those_of_brute_force() {
     }
 }
 
+#[test]
+fn a_coordinator_that_does_not_exist_matters_only_if_its_state_is_read() {
+    let process = "fn coordinator(phase: Phase, n: usize, _p: &()) -> Pid { phase.rotate(n + 3) }";
+    let led = "#[property] pub fn led(s: &System<Self>) -> bool { s.forall(|i| !s[i].done || s[s.coordinator()].done) }";
+    let result = |update| run(&Sketch { process, update, specs: &[led], ..BASE }.machine(), &options(1, 4, true, false));
+    assert!(result("").is_ok_and(|report| report.holds()));
+    assert!(result("p.done = true;").is_err_and(|error| error.contains("there is no process p1")));
+}
+
 /// The text with one invariant left out, each in turn; and whole.
 fn with_fewer_invariants(a: &Algorithm) -> Vec<(String, Algorithm)> {
     let invariants = (0..a.specs.len()).filter(|k| matches!(a.specs[*k].kind, SpecKind::Invariant(_)));
