@@ -77,7 +77,7 @@ impl Claims<'_> {
     /// A condition on what is the same for all processes.
     fn context(&mut self) -> &'static str {
         let conditions = ["(s.phase().number() == 1)", "(s.round() == 1)", "(s.kernel().len() == 1)"];
-        if self.dice.percent(10) { *self.dice.one_of(&conditions) } else { "true" }
+        if self.dice.percent(10) { conditions[self.dice.below(conditions.len())] } else { "true" }
     }
 
     /// A condition on one process, which reads its state directly, through a variable or through a helper.
