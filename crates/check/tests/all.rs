@@ -14,4 +14,5 @@ mod sketch;
 mod sometimes;
 mod soundness;
 mod threads;
+mod tlc;
 mod twin;

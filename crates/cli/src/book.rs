@@ -20,6 +20,7 @@ chapters! {
     Evidence = "../../../docs/book/src/evidence.md";
     Pictures = "../../../docs/book/src/pictures.md";
     Mutants = "../../../docs/book/src/mutants.md";
+    Speed = "../../../docs/book/src/speed.md";
     Prove = "../../../docs/book/src/prove.md";
     WhenAProofFails = "../../../docs/book/src/when-a-proof-fails.md";
     Simulate = "../../../docs/book/src/simulate.md";
