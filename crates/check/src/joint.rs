@@ -169,7 +169,7 @@ impl Stepper<'_> {
     }
 
     /// The rule that remains once the conditions on the state alone have been evaluated; `None` if one of them is false.
-    fn past_guards<'r>(&self, s: &Situation, rule: &'r Numbered, view: &Viewed<'_>) -> Option<&'r Numbered> {
+    pub(crate) fn past_guards<'r>(&self, s: &Situation, rule: &'r Numbered, view: &Viewed<'_>) -> Option<&'r Numbered> {
         let Some(rest) = rule.unguarded.as_deref().filter(|_| self.set.facts.shares_results) else { return Some(rule) };
         let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
         match rule.rule.admits_one(self.set.text, view.with(&heard), Pid::new(0), true) {

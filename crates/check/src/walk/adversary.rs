@@ -91,7 +91,10 @@ impl Adversary {
         let Ok((s, _)) = stepper.situation(row, chosen.way) else { return Some(chosen) };
         let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
         let (speaking, byzantine) = (stepper.speaking(&s), stepper.set.fault.byzantine);
-        let mut proposal = Proposal { stepper, s: &s, rule, view: Viewed { system: system.as_ref() }, row };
+        let view = Viewed { system: system.as_ref() };
+        // `take` reports a `ready` that is stuck even in a state that the guards exclude.
+        let Some(rule) = stepper.past_guards(&s, rule, &view) else { return Some(chosen).filter(|_| attempt == 0) };
+        let mut proposal = Proposal { stepper, s: &s, rule, view, row };
         let common = rule.rule.uniform.then(|| self.set(speaking, random));
         for p in (0..self.n).filter(|p| s.active >> p & 1 == 1) {
             let is_delivered = attempt > 1 && random.below(ATTEMPTS - 2) < attempt - 1;

@@ -49,6 +49,7 @@ pub(super) fn take(
             stepper.blocking(Pid::new(p), &s, stepper.now(row[p])).map_err(at(p))?;
         }
     }
+    let Some(rule) = (if s.active == 0 { Some(rule) } else { stepper.past_guards(&s, rule, &view) }) else { return Ok(None) };
     let speaking = stepper.speaking(&s);
     let acts: Vec<Act> =
         chosen.acts.iter().map(|act| Act { mask: act.mask & speaking, safe: act.safe & act.mask & s.active, ..*act }).collect();
