@@ -11,8 +11,6 @@
 mod product;
 mod shapes;
 
-pub(crate) use shapes::Shapes;
-
 use crate::hash::FastMap;
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;

@@ -15,17 +15,18 @@ mod draw;
 mod forged;
 mod outcomes;
 mod ready;
+mod shapes;
 mod situation;
 
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
+pub use shapes::{Combinations, Shaped, Shapes};
 pub use situation::{Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
 use crate::fault::Fault;
 use crate::hash::{FastMap, Interner};
-use crate::joint::Shapes;
 use crate::limits::Signals;
 use crate::options::MAX_N;
 use crate::predicate::set_of;

@@ -8,45 +8,14 @@
 //! same for all logs.
 
 use super::{Covered, Numbered, Trouble, at};
-use crate::hash::{FastMap, Interner, States};
+use crate::hash::{Interner, States};
 use crate::options::MAX_N;
-use crate::step::{Situation, Stepper, Viewed};
+use crate::step::{Combinations, Shaped, Situation, Stepper, Viewed};
 use heardof_core::Pid;
 use std::rc::Rc;
 
 /// The most words of combinations that are cached. The cache is emptied when it has more.
 const MAX_CACHED_WORDS: usize = 1 << 22;
-
-/// The choices of one process.
-struct Shaped {
-    shape: u32,
-    /// Its distinct outcomes as process numbers, in the order of their first occurrence.
-    procs: Vec<u32>,
-}
-
-/// What a rule admits for given shapes.
-struct Combinations {
-    /// For each process the position of its outcome, then the kernel.
-    rows: States,
-    covered: Covered,
-}
-
-/// The shapes and combinations that one [`Stepper`] has seen.
-#[derive(Default)]
-pub(crate) struct Shapes {
-    shapes: Interner<Vec<u64>>,
-    /// By inbox, rule and process number; `None` if a choice is stuck.
-    by_inbox: FastMap<(u64, u32), Option<Rc<Shaped>>>,
-    combinations: FastMap<Vec<u32>, Rc<Combinations>>,
-    cached_words: usize,
-}
-
-impl Shapes {
-    /// Drops what is cached under the numbers of inboxes.
-    pub(crate) fn forget_inboxes(&mut self) {
-        self.by_inbox.clear();
-    }
-}
 
 impl Stepper<'_> {
     /// As [`Stepper::joint`], from the cache if the rule does not read the state and no choice is stuck.
@@ -89,7 +58,7 @@ impl Stepper<'_> {
                     self.shapes.combinations.clear();
                     self.shapes.cached_words = rows.len() * (n + 1);
                 }
-                let combinations = Rc::new(Combinations { rows, covered });
+                let combinations = Rc::new(Combinations { rows, assignments: covered.assignments, products: covered.products });
                 self.shapes.combinations.insert(key, combinations.clone());
                 combinations
             }
@@ -102,7 +71,7 @@ impl Stepper<'_> {
             }
             emit(&outcomes[..n], positions[n].into());
         }
-        Ok(combinations.covered)
+        Ok(Covered { assignments: combinations.assignments, products: combinations.products })
     }
 
     fn shaped(&mut self, p: Pid, s: &Situation, proc: u32, rule: &Numbered, view: &Viewed<'_>) -> Result<Option<Rc<Shaped>>, Trouble> {

@@ -194,7 +194,7 @@ impl Stepper<'_> {
         self.situations.inboxes = Interner::default();
         self.by_inbox.clear();
         self.distinct_outcomes = Interner::default();
-        self.shapes.forget_inboxes();
+        self.shapes.by_inbox.clear();
     }
 }
 
