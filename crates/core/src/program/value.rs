@@ -10,7 +10,8 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 /// A value of any sort. The code that handles it knows the sort.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Eq, Hash, Debug)]
+#[expect(clippy::derived_hash_with_manual_eq, reason = "`eq` is the derived one with shortcuts")]
 pub struct AnyValue {
     /// How many layers of `Some` are around it.
     pub(super) layers: u32,
@@ -40,6 +41,23 @@ pub(super) enum Bare {
     Map(Arc<[(AnyValue, AnyValue)]>),
     /// Only during a step: a mailbox or an outbox that the text has made, by its number.
     Made(u32),
+}
+
+impl PartialEq for AnyValue {
+    #[inline]
+    fn eq(&self, other: &Self) -> bool {
+        self.layers == other.layers
+            && match (&self.bare, &other.bare) {
+                (Bare::Nat(a), Bare::Nat(b)) => a == b,
+                (Bare::Pid(a), Bare::Pid(b)) => a == b,
+                (Bare::Phase(a), Bare::Phase(b)) => a == b,
+                (Bare::Bool(a), Bare::Bool(b)) => a == b,
+                // Equal values mostly share their parts, and `Arc` does not use that for slices.
+                (Bare::Fields(a), Bare::Fields(b)) | (Bare::Set(a), Bare::Set(b)) if Arc::ptr_eq(a, b) => true,
+                (Bare::Map(a), Bare::Map(b)) if Arc::ptr_eq(a, b) => true,
+                (a, b) => a == b,
+            }
+    }
 }
 
 impl PartialOrd for AnyValue {
