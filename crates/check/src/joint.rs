@@ -16,6 +16,7 @@ use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
 use crate::step::{Choice, Draws, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
+use crate::work;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
 use product::{Chosen, Product, Seat, count_multisets, multisets};
@@ -332,6 +333,7 @@ impl Stepper<'_> {
                     let kernel = if kernel_counts { kernel & choice.mask } else { kernel };
                     let meet = if meets { meet & choice.mask } else { meet };
                     for (number, local) in choice.outcomes.iter().enumerate() {
+                        self.signals.spend(work::COMBINATION);
                         let mut outcomes = outcomes.clone();
                         outcomes[*p] = self.moved(row[*p], *local);
                         let added = if number == 0 { count } else { 0 };
@@ -387,6 +389,8 @@ impl Stepper<'_> {
         }
         let mut table = vec![];
         for a in choices[k].iter() {
+            self.signals.spend(work::CALL * choices[later].len() as u64);
+            self.signals.poll().map_err(at(Pid::new(p)))?;
             let mut with = 0u128;
             for (number, b) in choices[later].iter().enumerate() {
                 let masks = |r: usize| if r == p { (a.mask, a.safe) } else { (b.mask, b.safe) };

@@ -86,6 +86,13 @@ impl Signals<'_> {
     pub(crate) fn stopped(self) -> bool {
         self.limit().is_some()
     }
+    /// Counts work towards the budget of a search, if there is one.
+    #[inline]
+    pub(crate) fn spend(self, work: u64) {
+        if let Some(meter) = self.meter {
+            meter.spend(work);
+        }
+    }
     /// Unwinds a step that is being computed.
     pub(crate) fn poll(self) -> Result<(), Stuck> {
         self.limit().map_or(Ok(()), |limit| Err(Stuck::Panic(format!("the {limit} was reached"))))

@@ -282,7 +282,8 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
     let scope = report.figures.chunk_by(|one, next| one.n == next.n).map(|rows| {
         let Figures { n, rounds, .. } = rows[0];
-        let all_parameters = left_out.iter().all(|row| row.n != n) && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
+        let is_finished = left_out.iter().all(|row| row.n != n) && incomplete.as_ref().is_none_or(|stopped| stopped.n != n);
+        let all_parameters = is_finished || *heardof_core::ir::schedule::given_sort(a) == heardof_core::Sort::Unit;
         Scope { n, values: options.values.count(n), phases: rounds.map(|rounds| rounds / a.rounds.len()), all_parameters }
     });
     let scope = scope.collect();

@@ -20,7 +20,10 @@ pub(crate) const PER_SECOND: u64 = 1_000_000_000;
 pub(crate) const POLL: u64 = 250;
 
 /// One call of the algorithm or its specification.
-const CALL: u64 = 1_000;
+pub(crate) const CALL: u64 = 1_000;
+
+/// Extending a partial heard-of assignment by one process, under a predicate that relates processes.
+pub(crate) const COMBINATION: u64 = 300;
 
 /// One scalar or container in the arguments of a call.
 const NODE: u64 = 70;

@@ -65,6 +65,12 @@ fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
 }
 
 #[test]
+fn walks_try_a_stable_coordinator() {
+    let searched = searched(&Interpreted::new(read("../modelling/stable_coordinator")), &Options::default(), 20_000);
+    assert_eq!((found(&searched)[0].0, searched.origin), ("one_token", Origin::Walk));
+}
+
+#[test]
 fn a_bounded_counter_reaches_a_fixpoint() {
     let sketch = Sketch { update: "if p.k < 3 { p.k += 1; } p.done = p.k == 3;", specs: &[GOOD, ENDS], ..COUNTER };
     let searched = searched(&sketch.machine(), &Options::default(), 20_000);

@@ -9,6 +9,7 @@ use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::schedule;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Phase, Pid};
 use serde_json::{Value, json};
@@ -58,7 +59,9 @@ impl<'a> Printer<'a> {
         documentation(a, name).into_iter().for_each(|doc| println!("  {doc}"));
         let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
         if !run.before.is_empty() {
-            let parameters = if run.parameters == Datum::Unit { String::new() } else { format!(", {}", run.parameters) };
+            // The short form names the coordinator of each phase in its rows.
+            let shown = if self.is_full { &run.parameters } else { schedule::given(&run.parameters) };
+            let parameters = if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
             println!("  n = {}{parameters}", run.n);
             match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
                 None => print!("{}", full::text(a, run)),

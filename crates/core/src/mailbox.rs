@@ -16,6 +16,8 @@ pub struct Tape {
     script: Vec<usize>,
     seed: Option<u8>,
     taken: Mutex<Vec<(usize, usize)>>,
+    /// Those of `taken` that are calls of `choose_from`.
+    elements: Mutex<Vec<(usize, usize)>>,
     unread: OnceLock<Unread>,
 }
 
@@ -42,9 +44,14 @@ impl Tape {
     }
     /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
     pub(crate) fn choose_element(&self, len: usize, drawn: impl FnOnce(u8) -> usize) -> usize {
-        let Some(choice) = self.seed.map(drawn) else { return self.choose(len) };
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((choice, len));
+        let seeded = self.seed.map(drawn).inspect(|choice| self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((*choice, len)));
+        let choice = seeded.unwrap_or_else(|| self.choose(len));
+        self.elements.lock().unwrap_or_else(PoisonError::into_inner).push((choice, len));
         choice
+    }
+    /// For each call of `choose_from` on several elements so far: the position of the result in the set, and the size of the set.
+    pub fn chosen_elements(&self) -> Vec<(usize, usize)> {
+        self.elements.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
     /// Chooses one of `arity` possibilities, 0..arity.
     pub fn choose(&self, arity: usize) -> usize {

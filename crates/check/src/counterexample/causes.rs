@@ -7,6 +7,7 @@ use super::{Counterexample, Scene};
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Pid};
+use std::sync::Arc;
 
 /// The causes of all steps of a round.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -33,6 +34,8 @@ pub struct Causes {
     pub request: Option<Datum>,
     /// Whether the process could also reach another state by breaking a tie or making a choice differently.
     pub has_choice: bool,
+    /// For each call of `choose_from` on several elements: the position of the result in the set, from 0, and the size of the set.
+    pub chosen: Vec<(usize, usize)>,
     /// Whether the process halts in its next state.
     pub halts: bool,
 }
@@ -121,19 +124,28 @@ impl Scene<'_> {
             coin: self.round.coins[i].filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
             request: moment.request.filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() })).cloned(),
             has_choice,
+            chosen: self
+                .runs(&heard, &moment)
+                .find(|(state, _)| state.as_ref() == Some(after))
+                .map_or(vec![], |(_, tape)| tape.chosen_elements()),
             halts: self.machine.halted(after) == Ok(true),
         })
     }
 
     /// The next state for each way to break ties; `None` where `update` is stuck.
     fn outcomes<'a>(&'a self, messages: &Messages, at: &'a Moment<'a>) -> impl Iterator<Item = Option<Datum>> + use<'a> {
+        self.runs(messages, at).map(|(state, _)| state)
+    }
+
+    /// The same, each with the tape of its choices.
+    fn runs<'a>(&'a self, messages: &Messages, at: &'a Moment<'a>) -> impl Iterator<Item = (Option<Datum>, Arc<Tape>)> + use<'a> {
         let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
         let mut script = Some(vec![]);
         std::iter::from_fn(move || {
             let tape = Tape::new(script.take()?);
             let state = self.update(&mailbox.clone().with_ties(tape.clone()), at).ok();
             script = tape.next_script();
-            Some(state)
+            Some((state, tape))
         })
     }
 }

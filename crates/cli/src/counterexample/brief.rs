@@ -179,7 +179,9 @@ impl Brief<'_> {
         let mut all = [texts(&causes.messages, ""), texts(&causes.lost, "lost ")].concat();
         all.extend(causes.coin.map(|coin| format!("coin {coin}")));
         all.extend(causes.request.as_ref().map(|request| format!("request {request}")));
-        all.extend(causes.has_choice.then(|| "one of several choices".into()));
+        let chosen: Vec<String> = causes.chosen.iter().map(|(position, size)| format!("{} of {size}", position + 1)).collect();
+        let choice = if chosen.is_empty() { "one of several choices".into() } else { format!("chose element {}", chosen.join(", ")) };
+        all.extend(causes.has_choice.then_some(choice));
         all
     }
 }

@@ -264,7 +264,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn as_scalar(&self, at: Pos, value: Value) -> Lowered<Term> {
         match value {
             Value::Scalar(t) => Ok(t),
-            other => trouble(at, format!("a truth value, number or process is expected, not {other:?}")),
+            _ => trouble(at, "a structured value where the prover supports only a truth value, number or process"),
         }
     }
     pub(super) fn scalar(&mut self, e: &'a Expr) -> Lowered<Term> {

@@ -70,8 +70,7 @@ fn system(batch: Batch<'_>, n: usize, phases: usize, random: &mut Random) -> Res
         let drawn = admissible(batch.machine, batch.facts, options, n).and_then(|all| {
             let Some(mut parameters) = late_one(all, random) else { return Ok(vec![]) };
             if schedule::is_scheduled(batch.machine.algorithm()) {
-                let coordinators: Vec<Pid> = (0..=phases).map(|_| Pid::new(random.below(n))).collect();
-                parameters = schedule::with_schedule(schedule::given(&parameters), &coordinators);
+                parameters = schedule::with_schedule(schedule::given(&parameters), &coordinators(n, phases, random));
             }
             systems(batch.machine, batch.facts, options, n, &parameters)
         });
@@ -82,6 +81,18 @@ fn system(batch: Batch<'_>, n: usize, phases: usize, random: &mut Random) -> Res
         }
     }
     Ok(None)
+}
+
+/// The coordinators of `phases` and of the phase after them. Many bugs need a stable leader, so most sequences change it rarely.
+fn coordinators(n: usize, phases: usize, random: &mut Random) -> Vec<Pid> {
+    let (mean_tenure, mut current) = (*random.pick(&[1, 3, 10, 100]), random.below(n));
+    let next = |_| {
+        if random.below(mean_tenure) == 0 {
+            current = random.below(n);
+        }
+        Pid::new(current)
+    };
+    (0..=phases).map(next).collect()
 }
 
 /// The later of two random items: later parameters and systems usually have more faults.
