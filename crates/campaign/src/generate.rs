@@ -1,4 +1,4 @@
-//! Random algorithms: one file each, as a new user might write it.
+//! Random algorithms: one file each.
 //!
 //! The shape is drawn first (fields, rounds, parameters, requests, the coordinator, whether processes halt), then the functions from what
 //! is in scope. Claims are drawn in `claim`; nearly all random claims are false, so `mutate` and `sieve` contribute true ones.

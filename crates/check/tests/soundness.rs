@@ -1,4 +1,4 @@
-//! No false claim holds and no true claim is refuted: the small algorithms of `testdata/soundness`, as a new user might write them, with
+//! No false claim holds and no true claim is refuted: the small algorithms of `testdata/soundness`, with
 //! their expected verdicts.
 
 use heardof_check::{Options, Report, check, induction};

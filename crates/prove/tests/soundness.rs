@@ -1,4 +1,4 @@
-//! Nothing false is proved, and nothing true is refuted: small texts of `testdata/soundness`, as a new user might write them, and what is
+//! Nothing false is proved, and nothing true is refuted: small texts of `testdata/soundness`, and what is
 //! right of each. They are read as files, so that one more is a line here.
 
 use heardof_certify::{SolverProgram, check_condition};

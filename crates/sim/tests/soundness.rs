@@ -1,5 +1,5 @@
-//! Nothing true is refuted, and what is false shows: small texts of `testdata/soundness`, as a new user might write
-//! them, and what is right of their simulated runs.
+//! Nothing true is refuted, and what is false shows: small texts of `testdata/soundness`,
+//! and what is right of their simulated runs.
 
 use crate::after_one;
 use crate::in_step;
