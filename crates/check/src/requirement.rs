@@ -217,6 +217,13 @@ impl Coverage {
         self.doubts.values().any(|known| *known == reason)
     }
 
+    /// The same without the doubts that have this reason.
+    pub(crate) fn without(&self, reason: Reason) -> Coverage {
+        let mut rest = self.clone();
+        rest.doubts.retain(|_, known| *known != reason);
+        rest
+    }
+
     pub(crate) fn merge(&mut self, other: &Coverage) {
         self.examined.extend(&other.examined);
         other.doubts.iter().for_each(|(spec, reason)| self.doubt(*spec, *reason));

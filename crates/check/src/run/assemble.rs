@@ -22,21 +22,24 @@ pub(super) fn assemble(
     let sees_all_phases = !facts.uses_round || text.program().is_ok_and(|program| predicates_are_timeless(program.typed()));
     let (mut report, mut coverage, mut unsaid) = (Report::default(), Coverage::default(), vec![]);
     for row in rows {
-        coverage.merge(&row.coverage);
+        let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
+        let is_vacuous = row.good_stages.as_ref().is_some_and(|stages| stages.is_empty()) && has_predicate && sees_all_phases;
+        // The predicates may exclude some parameters from the claim of termination. A deadlock with those is no doubt about it.
+        let has_good_phase = |other: &Outcome| other.good_stages.as_ref().is_some_and(|stages| !stages.is_empty());
+        let is_excluded = is_vacuous && rows.iter().any(|other| other.figures.n == row.figures.n && has_good_phase(other));
+        coverage.merge(&if is_excluded { row.coverage.without(Reason::Deadlock) } else { row.coverage.clone() });
         let good_phases = row.figures.good_phases.filter(|_| !row.coverage.has(Reason::Bounded));
         report.figures.push(Figures { good_phases, ..row.figures.clone() });
         unsaid.extend(never_admitted(a, row).map(|(names, why)| (&row.figures, names, why)));
         // A size at which some round is never admitted is reported below.
         coverage.doubt_all(a, |_| row.runs_end && never_admitted(a, row).is_none(), Reason::RunsEnd);
         let Some(admitted) = &row.good_stages else { continue };
-        let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
-        if admitted.is_empty() && has_predicate && sees_all_phases {
+        if is_excluded {
             let Figures { n, parameters, .. } = &row.figures;
-            // The predicates may exclude some parameters from the claim of termination.
-            if rows.iter().any(|other| other.figures.n == *n && other.good_stages.as_ref().is_some_and(|stages| !stages.is_empty())) {
-                report.notes.push(format!("n = {n} and {parameters}: no reachable state admits a good phase, so liveness is vacuous"));
-                continue;
-            }
+            report.notes.push(format!("n = {n} and {parameters}: no reachable state admits a good phase, so liveness is vacuous"));
+            continue;
+        }
+        if is_vacuous {
             report.violations.push(vacuous_violation(a, &row.figures));
         }
         let mut unreached = marked(a, |kind| matches!(kind, SpecKind::Progress { .. }));
