@@ -1,4 +1,5 @@
-//! The built-in operations of the language. Each is declared once, in `table.rs`, with its Rust signature and its effects.
+//! The built-in operations of the language. Each is declared once, with its Rust signature and its effects: a primitive in
+//! `table.rs`, an operation that expands to primitives in `derived.rs`.
 //!
 //! The macros and the reader take names and arities from here, type inference takes the signatures, the analyses take the effects, and
 //! the campaign generates calls from the rows. The evaluator and the prover match on [`Builtin`] without a wildcard, so the compiler
@@ -12,33 +13,30 @@
 //! assert!(coin.effects().contains(Effects::COIN));
 //! ```
 
+#[macro_use]
+mod rows;
+
+mod derived;
 mod effects;
 mod signature;
 mod table;
 
+pub use derived::*;
 pub use effects::Effects;
 pub use signature::{Bound, Parameter, Signature, Type};
 pub use table::*;
 
 impl Builtin {
-    /// The operation of `owner` with this name.
-    pub fn find(owner: Owner, name: &str) -> Option<Builtin> {
-        Builtin::ALL.iter().copied().find(|op| op.owner() == owner && op.name() == name)
-    }
-
-    /// The name in Rust: `len`, `Set::new`.
-    pub const fn name(self) -> &'static str {
-        self.signature().name
-    }
-
-    /// What the operation itself reads or does, apart from its arguments.
-    pub const fn effects(self) -> Effects {
-        self.signature().effects
-    }
-
-    /// Whether users can call it. The other operations have no Rust method and occur in mutants only.
+    /// Whether users call it by its name. The others have syntax, or occur only in mutants and expansions.
     pub const fn is_public(self) -> bool {
-        !matches!(self, Builtin::Mailbox(MailboxOp::MostOftenLargest | MailboxOp::MinByKey))
+        !self.signature().is_reserved() && !matches!(self, Builtin::Mailbox(MailboxOp::MostOftenLargest | MailboxOp::MinByKey))
+    }
+}
+
+impl Derived {
+    /// Whether users call it by its name. The others have syntax.
+    pub const fn is_public(self) -> bool {
+        !self.signature().is_reserved()
     }
 }
 
@@ -50,6 +48,9 @@ mod tests {
     fn owner_and_name_identify_an_operation() {
         for op in Builtin::ALL {
             assert_eq!(Builtin::find(op.owner(), op.name()), Some(*op));
+        }
+        for op in Derived::ALL {
+            assert_eq!(Derived::find(op.owner(), op.name()), Some(*op));
         }
         assert_eq!(Builtin::find(Owner::Set, "ranked"), None);
     }

@@ -19,6 +19,13 @@ pub struct Signature {
     pub effects: Effects,
 }
 
+impl Signature {
+    /// Whether the name is no Rust identifier, so that no source can spell it.
+    pub const fn is_reserved(&self) -> bool {
+        self.name.as_bytes()[0] == b'$'
+    }
+}
+
 /// A parameter of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Parameter {
@@ -45,6 +52,8 @@ pub enum Type {
     Bool,
     /// `usize`
     Usize,
+    /// `u32`
+    U32,
     /// `Pid`
     Pid,
     /// `Phase`
@@ -69,6 +78,16 @@ pub enum Type {
     Set(&'static Type),
     /// `Map<K, V>`
     Map(&'static Type, &'static Type),
+    /// `Vec<T>`, `[T]` or `[T; N]`
+    Seq(&'static Type),
+    /// `impl Iterator<Item = T>`
+    Iter(&'static Type),
+    /// `(T, U)`
+    Pair(&'static Type, &'static Type),
+    /// `BTreeSet<T>`
+    BTreeSet(&'static Type),
+    /// `BTreeMap<K, V>`
+    BTreeMap(&'static Type, &'static Type),
     /// `Mailbox<M>`
     Mailbox(&'static Type),
     /// `Outbox<M>`
@@ -88,6 +107,12 @@ pub enum Bound {
     Storable(Type),
     /// The operation enumerates values of the type, so inference must determine it.
     Known(Type),
+    /// The type is an integer type.
+    Number(Type),
+    /// The first type is `IntoIterator`, with the second as its item.
+    Iterable(Type, Type),
+    /// The first type is `FromIterator` of the second.
+    Collects(Type, Type),
     /// The two types are equal.
     Same(Type, Type),
 }

@@ -1,76 +1,19 @@
-//! The table: one row for each operation, grouped by the type of the receiver.
+//! The primitive operations, which the evaluator and the prover implement: one row each, grouped by the type of the receiver.
 //!
-//! A row is `Variant "name" (parameters) -> result, [bounds], [effects];`. Both lists are mandatory.
+//! A row is `Variant "name" (parameters) -> result, [bounds], [effects];`. Both lists are mandatory. A name that begins with `$` is
+//! reserved: the source has syntax for the operation, or only expansions of [`Derived`](crate::Derived) operations use it.
 
-use crate::Bound::{Known, Lattice, Ordered, Same, Storable};
+use crate::Bound::{Known, Lattice, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
 use crate::Type::*;
 use crate::{Effects, Signature};
 
-macro_rules! table {
-    ($(
-        #[doc = $doc:literal]
-        $owner:ident($group:ident) on $receiver:expr => {
-            $($op:ident $name:literal ($($parameter:expr),*) -> $result:expr, [$($bound:expr),*], [$($effect:ident),*];)*
-        }
-    )*) => {
-        /// A built-in operation.
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-        pub enum Builtin {
-            $(#[doc = $doc] $owner($group),)*
-        }
-
-        /// A group of operations with the same receiver.
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-        pub enum Owner {
-            $(#[doc = $doc] $owner,)*
-        }
-
-        $(
-            #[doc = $doc]
-            #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-            pub enum $group {
-                $(#[doc = concat!("`", $name, "`")] $op,)*
-            }
-
-            impl From<$group> for Builtin {
-                fn from(op: $group) -> Builtin {
-                    Builtin::$owner(op)
-                }
-            }
-        )*
-
-        impl Builtin {
-            /// Every operation.
-            pub const ALL: &[Builtin] = &[$($(Builtin::$owner($group::$op),)*)*];
-
-            /// The group of the operation.
-            pub const fn owner(self) -> Owner {
-                match self {
-                    $(Builtin::$owner(_) => Owner::$owner,)*
-                }
-            }
-
-            /// The row of the operation.
-            pub const fn signature(self) -> &'static Signature {
-                match self {
-                    $($(Builtin::$owner($group::$op) => &const {
-                        Signature {
-                            name: $name,
-                            receiver: $receiver,
-                            parameters: &[$($parameter),*],
-                            result: $result,
-                            bounds: &[$($bound),*],
-                            effects: Effects::NONE$(.union(Effects::$effect))*,
-                        }
-                    },)*)*
-                }
-            }
-        }
-    };
-}
-
 table! {
+    /// A primitive operation.
+    enum Builtin;
+    /// A group of primitive operations with the same receiver.
+    enum Owner;
+
     /// A free or associated function.
     Function(FunctionOp) on None => {
         Broadcast "broadcast" (Arg(A)) -> Outbox(&A), [], [];
@@ -241,5 +184,100 @@ table! {
         Max "max" (Arg(A)) -> A, [Ordered(A)], [];
         Join "join" (Arg(Ref(&A))) -> A, [Lattice(A)], [];
         Leq "leq" (Arg(Ref(&A))) -> Bool, [Lattice(A)], [];
+    }
+
+    /// A panic.
+    Panic(PanicOp) on None => {
+        Reached "$panic" () -> A, [], [];
+        Assertion "$assertion" () -> Unit, [], [];
+        Unwrap "$unwrap" (Arg(Opt(&A))) -> A, [], [];
+    }
+
+    /// An operation on the bits or the range of an integer.
+    Word(WordOp) on Some(A) => {
+        And "$and" (Arg(A)) -> A, [Number(A)], [];
+        Or "$or" (Arg(A)) -> A, [Number(A)], [];
+        Xor "$xor" (Arg(A)) -> A, [Number(A)], [];
+        Not "$not" () -> A, [Number(A)], [];
+        ShiftLeft "$shl" (Arg(B)) -> A, [Number(A), Number(B)], [];
+        ShiftRight "$shr" (Arg(B)) -> A, [Number(A), Number(B)], [];
+        Cast "$cast" () -> B, [Number(A), Number(B)], [];
+        Pow "pow" (Arg(U32)) -> A, [Number(A)], [];
+        CountOnes "count_ones" () -> U32, [Number(A)], [];
+        CheckedAdd "checked_add" (Arg(A)) -> Opt(&A), [Number(A)], [];
+        CheckedSub "checked_sub" (Arg(A)) -> Opt(&A), [Number(A)], [];
+        CheckedMul "checked_mul" (Arg(A)) -> Opt(&A), [Number(A)], [];
+        SaturatingAdd "saturating_add" (Arg(A)) -> A, [Number(A)], [];
+        SaturatingMul "saturating_mul" (Arg(A)) -> A, [Number(A)], [];
+        WrappingAdd "wrapping_add" (Arg(A)) -> A, [Number(A)], [];
+        WrappingSub "wrapping_sub" (Arg(A)) -> A, [Number(A)], [];
+        WrappingMul "wrapping_mul" (Arg(A)) -> A, [Number(A)], [];
+    }
+
+    /// A constructor of a sequence or of a process id.
+    New(NewOp) on None => {
+        Vec "$vec" (Array(A)) -> Seq(&A), [Storable(A)], [];
+        Repeat "$repeat" (Arg(A), Arg(Usize)) -> Seq(&A), [Storable(A)], [];
+        Pid "Pid::new" (Arg(Usize)) -> Pid, [], [NUMBERING];
+    }
+
+    /// A method of a sequence: a `Vec`, a slice or an array.
+    Vec(VecOp) on Some(Ref(&Seq(&A))) => {
+        Len "len" () -> Usize, [], [];
+        Get "get" (Arg(Usize)) -> Opt(&Ref(&A)), [], [];
+        Last "last" () -> Opt(&Ref(&A)), [], [];
+        StartsWith "starts_with" (Arg(Ref(&Seq(&A)))) -> Bool, [], [];
+        At "$at" (Arg(Usize)) -> A, [], [];
+        Slice "$slice" (Arg(Usize), Arg(Usize)) -> Seq(&A), [], [];
+        Concat "$concat" (Arg(Seq(&A))) -> Seq(&A), [], [];
+        With "$with" (Arg(Usize), Arg(A)) -> Seq(&A), [], [];
+        Sorted "$sorted" (Closure(&[Ref(&A)], B)) -> Seq(&A), [Ordered(B)], [];
+    }
+
+    /// The start of an iterator chain. Sets, maps and mailboxes yield in ascending order of their keys.
+    Source(SourceOp) on None => {
+        Range "$range" (Arg(A), Arg(A)) -> Iter(&A), [Number(A)], [];
+        RangeInclusive "$range-inclusive" (Arg(A), Arg(A)) -> Iter(&A), [Number(A)], [];
+        Vec "$iter-vec" (Arg(Seq(&A))) -> Iter(&A), [], [];
+        Option "$iter-option" (Arg(Opt(&A))) -> Iter(&A), [], [];
+        Set "$iter-set" (Arg(Set(&A))) -> Iter(&A), [Ordered(A)], [];
+        Map "$iter-map" (Arg(Map(&A, &B))) -> Iter(&Pair(&A, &B)), [Ordered(A)], [];
+        Mailbox "$iter-mailbox" (Arg(Mailbox(&A))) -> Iter(&Pair(&Pid, &A)), [], [NUMBERING];
+    }
+
+    /// A lazy iterator adapter.
+    Adapter(AdapterOp) on Some(Iter(&A)) => {
+        Map "map" (Closure(&[A], B)) -> Iter(&B), [Storable(B)], [];
+        Filter "filter" (Closure(&[Ref(&A)], Bool)) -> Iter(&A), [], [];
+        FilterMap "filter_map" (Closure(&[A], Opt(&B))) -> Iter(&B), [], [];
+        Enumerate "enumerate" () -> Iter(&Pair(&Usize, &A)), [], [];
+        Take "take" (Arg(Usize)) -> Iter(&A), [], [];
+        Skip "skip" (Arg(Usize)) -> Iter(&A), [], [];
+        StepBy "step_by" (Arg(Usize)) -> Iter(&A), [], [];
+        TakeWhile "take_while" (Closure(&[Ref(&A)], Bool)) -> Iter(&A), [], [];
+        SkipWhile "skip_while" (Closure(&[Ref(&A)], Bool)) -> Iter(&A), [], [];
+        Rev "rev" () -> Iter(&A), [], [];
+        Zip "$zip" (Arg(Iter(&B))) -> Iter(&Pair(&A, &B)), [], [];
+        Chain "$chain" (Arg(Iter(&A))) -> Iter(&A), [], [];
+        FlatMap "$flat-map" (Closure(&[A], Iter(&B))) -> Iter(&B), [], [];
+    }
+
+    /// The end of an iterator chain. Of equal keys, `max_by_key` returns the last and `min_by_key` the first. `$to-map` keeps the first
+    /// value of a key.
+    Consumer(ConsumerOp) on Some(Iter(&A)) => {
+        All "all" (Closure(&[A], Bool)) -> Bool, [], [];
+        Any "any" (Closure(&[A], Bool)) -> Bool, [], [];
+        Count "count" () -> Usize, [], [];
+        Next "next" () -> Opt(&A), [], [];
+        Last "last" () -> Opt(&A), [], [];
+        Max "max" () -> Opt(&A), [Ordered(A)], [];
+        Min "min" () -> Opt(&A), [Ordered(A)], [];
+        MaxByKey "max_by_key" (Closure(&[Ref(&A)], B)) -> Opt(&A), [Ordered(B)], [];
+        MinByKey "min_by_key" (Closure(&[Ref(&A)], B)) -> Opt(&A), [Ordered(B)], [];
+        Sum "sum" () -> A, [Number(A)], [];
+        Fold "fold" (Arg(B), Closure(&[B, A], B)) -> B, [Storable(B)], [];
+        ToVec "$to-vec" () -> Seq(&A), [], [];
+        ToSet "$to-set" () -> Set(&A), [], [];
+        ToMap "$to-map" () -> Map(&B, &C), [Same(A, Pair(&B, &C))], [];
     }
 }

@@ -18,6 +18,8 @@
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 
 pub mod canonical;
+#[doc(hidden)]
+pub mod collections;
 pub mod context;
 pub mod datum;
 #[doc(hidden)]

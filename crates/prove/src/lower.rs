@@ -54,6 +54,7 @@
 //! other. The lowering as a whole runs under [`crate::limit`]. When that stops it, the conditions of the completed passes remain, and no
 //! claim is covered.
 
+mod bits;
 mod blocking;
 mod bounds;
 mod builtins;
@@ -63,16 +64,20 @@ mod duties;
 mod eval;
 mod faults;
 mod halted;
+mod iterators;
 mod lattice;
 mod liveness;
+mod loops;
 mod mailbox;
 mod occurs;
 mod operators;
 mod options;
+mod panics;
 mod patterns;
 pub(crate) mod record;
 mod rotations;
 mod rounds;
+mod sequences;
 mod sets;
 mod simplify;
 mod sources;

@@ -32,10 +32,14 @@ mod block;
 pub mod builtins;
 mod call;
 mod expr;
+mod flow;
 mod guard;
+mod method;
 pub(crate) mod names;
+mod paths;
 mod pattern;
 mod reject;
+mod scope;
 #[cfg(test)]
 mod tests;
 pub mod types;
@@ -44,6 +48,7 @@ pub use call::hidden_name;
 
 use crate::errors::Errors;
 use crate::sexp;
+use scope::Variable;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{Block, FnArg, Generics, Ident, Pat, Path, ReceiverKind, ReturnType, Signature, Type};
@@ -147,21 +152,6 @@ const MAX_DEPTH: usize = 200;
 /// How deep this pass recurses. Parentheses and references count here, but leave no list in the text.
 const MAX_RECURSION: usize = 2 * MAX_DEPTH;
 
-/// What is known of a variable.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Variable {
-    /// It never changes.
-    Value,
-    /// `let mut`: a place of its own.
-    Place,
-    /// A parameter of type `&mut`: a place, whose name alone is a reference to it.
-    Reference,
-    /// Bound by taking a `&mut` parameter apart: a mutable reference, through which the subset only reads.
-    Part,
-    /// Bound by something outside the subset: reported there, so nothing more is said of it.
-    Unknown,
-}
-
 /// The state of the pass over one function.
 struct Lower<'a> {
     rules: &'a Rules,
@@ -172,6 +162,7 @@ struct Lower<'a> {
     scope: Vec<(String, Variable)>,
     /// Variables of the scope below this index may not change here.
     floor: usize,
+    flow: flow::Flow,
     helpers: Vec<Path>,
     builtins: Vec<(Path, String)>,
     calls: Vec<String>,
@@ -194,6 +185,7 @@ impl<'a> Lower<'a> {
             errors,
             scope: vec![],
             floor: 0,
+            flow: flow::Flow::default(),
             helpers: vec![],
             builtins: vec![],
             calls: vec![],
@@ -205,7 +197,7 @@ impl<'a> Lower<'a> {
 
     /// The body of a function. The types in its signature are ascribed, unless a trait of the language or a mark fixes them.
     fn body(&mut self, sig: &Signature, names: &[String], body: &Block) -> String {
-        let mut text = self.block(body);
+        let mut text = self.function_body(sig, body);
         if matches!(self.rules.item, Item::Process | Item::Round) || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked) {
             return text;
         }
@@ -291,27 +283,5 @@ impl<'a> Lower<'a> {
             self.errors.add(ident, format!("a variable called `{name}` is outside the subset"), "choose another name");
         }
         name
-    }
-
-    /// Runs `f`; if it reports an error, the variables that it brought into scope are unknown.
-    fn suspect<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
-        let (mark, count) = (self.scope.len(), self.errors.len());
-        let result = f(self);
-        if self.errors.len() > count {
-            self.scope[mark..].iter_mut().for_each(|(_, variable)| *variable = Variable::Unknown);
-        }
-        result
-    }
-
-    fn variable(&self, name: &str) -> Option<usize> {
-        self.scope.iter().rposition(|(n, _)| n == name)
-    }
-
-    /// Runs `f` and forgets the variables that it brought into scope.
-    fn scoped<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
-        let mark = self.scope.len();
-        let result = f(self);
-        self.scope.truncate(mark);
-        result
     }
 }

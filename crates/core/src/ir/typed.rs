@@ -24,7 +24,7 @@ mod tree;
 pub use crate::ir::sorts::Ty;
 pub use crate::ir::sorts::resolution::Resolution;
 pub use heardof_builtins::*;
-pub use tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
+pub use tree::{Arm, Callee, Constructor, Expr, Lambda, Loop, Member, Node, Pattern, Variable};
 
 use crate::Sort;
 use crate::ir::sorts::{SortError, fragment, resolve};
@@ -181,6 +181,7 @@ impl Typed {
         let is_other_field = |e: &Expr| match &e.node {
             Node::Field(of, member) => !is_output(&member.name) && is_state(&of.ty),
             Node::Let(pattern, _) | Node::LetCond(pattern, _) => names_other_field(pattern),
+            Node::For(repeated) => names_other_field(&repeated.pattern),
             Node::Match(_, arms) => arms.iter().any(|arm| names_other_field(&arm.pat)),
             Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| names_other_field(pattern)),
             Node::Op(_, left, _) if is_state(&left.ty) => self.source.fields.iter().any(|field| !field.output),

@@ -206,6 +206,7 @@ impl<'a> Resolver<'a> {
             Node::Builtin(op, args) => self.builtin(*op, args)?,
             Node::Op(op, a, b) => self.operation(*op, a, b),
             Node::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
+            Node::For(_) => return wrong("no evaluation"),
             Node::Lambda(_) => return wrong("expected a value, found a closure"),
             Node::Construct(constructor, fields, base) => Term::Code(self.construct(e, *constructor, fields, base.as_deref())),
             Node::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),

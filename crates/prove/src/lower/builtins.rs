@@ -19,7 +19,8 @@ pub(super) fn unsupported<T>(at: Pos, op: impl Into<Builtin>) -> Lowered<T> {
 }
 
 impl<'a> Eval<'_, 'a> {
-    pub(super) fn builtin(&mut self, at: Pos, op: Builtin, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn builtin(&mut self, e: &'a Expr, op: Builtin, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
         match op {
             Builtin::Function(op) => self.of_function(at, op, args),
             Builtin::Context(op) => self.of_context(at, op, args),
@@ -33,6 +34,13 @@ impl<'a> Eval<'_, 'a> {
             Builtin::Phase(op) => self.of_phase(at, op, args),
             Builtin::Pid(op) => self.of_pid(at, op, args),
             Builtin::Value(op) => self.of_value(at, op, args),
+            Builtin::Panic(op) => self.of_panic(e, op, args),
+            Builtin::Word(op) => self.of_word(e, op, args),
+            Builtin::New(op) => self.of_new(e, op, args),
+            Builtin::Vec(op) => self.of_vec(e, op, args),
+            Builtin::Source(op) => self.of_source(e, op, args),
+            Builtin::Adapter(op) => self.of_adapter(e, op, args),
+            Builtin::Consumer(op) => self.of_consumer(e, op, args),
         }
     }
 

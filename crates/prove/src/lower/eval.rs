@@ -307,7 +307,8 @@ impl<'w, 'a> Eval<'w, 'a> {
                 let arguments = self.eval_all(arguments)?;
                 self.call(self.world.algorithm.function(*callee), arguments)?
             }
-            Node::Builtin(op, arguments) => self.builtin(e.at, *op, arguments)?,
+            Node::Builtin(op, arguments) => self.builtin(e, *op, arguments)?,
+            Node::For(repeated) => self.repeat(e.at, repeated)?,
             Node::Op(op, a, b) => Value::Scalar(self.operation(e, *op, a, b)?),
             Node::LetCond(..) => Value::Scalar(self.closed_condition(e)?),
             Node::Not(inner) => {

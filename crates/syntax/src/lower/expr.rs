@@ -1,6 +1,5 @@
 //! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
 
-use super::names::{Constructor, Name, classify, constructor};
 use super::types::{INTEGERS, ascribed, erased, unsupported_number};
 use super::{HOLE, Lower, MAX_RECURSION, Variable, builtins, reject};
 use crate::errors::NATIVE;
@@ -9,8 +8,7 @@ use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{
-    Arm, BinOp, Expr, ExprBinary, ExprField, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, Path,
-    QSelf, UnOp,
+    Arm, BinOp, Expr, ExprBinary, ExprField, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, UnOp,
 };
 
 impl Lower<'_> {
@@ -158,16 +156,7 @@ impl Lower<'_> {
             self.refuse_mutable_reference(&Expr::Path(e.clone()));
             return self.scope[k].0.clone();
         }
-        match classify(e) {
-            Name::None => ascribed(&self.constructed("Option", &e.path), e.span(), list("variant", e.span(), ["None", "()"])),
-            Name::Variant(name) => list("variant", e.span(), [name.as_str(), "()"]),
-            Name::Struct(name) => list("struct", e.span(), [name.as_str(), "()"]),
-            other => {
-                let (message, help) = reject::path(&other);
-                self.errors.add(e, message, help);
-                HOLE.to_string()
-            }
-        }
+        self.item_path(e)
     }
 
     fn binary(&mut self, e: &ExprBinary) -> String {
@@ -284,22 +273,6 @@ impl Lower<'_> {
             }
             None if name.contains("::") => list("variant", e.span(), [name, fields]),
             None => list("struct", e.span(), [name, fields]),
-        }
-    }
-
-    /// The name of a struct or a variant in the IR: `Leader`, `Self`, `Faults::Value`, `Some`.
-    pub(super) fn type_name(&mut self, qself: Option<&QSelf>, path: &Path) -> String {
-        if let Some(qself) = qself {
-            self.errors.add(&qself.ty, "a qualified path is outside the subset", "write the name of the type");
-        }
-        match constructor(path) {
-            Constructor::Struct(name) => name,
-            variant => {
-                if matches!(&variant, Constructor::Variant(owner, _) if owner == "Self") {
-                    self.errors.add(path, "a variant of `Self` is outside the subset", "write the name of the enum");
-                }
-                variant.variant().unwrap_or_default()
-            }
         }
     }
 }

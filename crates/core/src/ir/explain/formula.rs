@@ -178,6 +178,15 @@ impl<'a> Notation<'a> {
             }
             Node::LetCond(..) => (Level::And, self.condition(e).0),
             Node::Match(of, arms) => by_cases(self.arms(of, arms)),
+            Node::For(repeated) => (
+                Level::Any,
+                cat([
+                    text(format!("for {} in ", pattern(&repeated.pattern))),
+                    self.at(&repeated.source, Level::Any),
+                    text(": "),
+                    self.at(&repeated.body, Level::Any),
+                ]),
+            ),
             Node::Block(es) => self.block(es),
             Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
             Node::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),

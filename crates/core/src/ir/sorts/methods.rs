@@ -87,6 +87,7 @@ impl<'a> Inference<'a> {
                 Bound::Lattice(ty) => self.demand(Demand::Join, &self.instance(ty, &generics)),
                 Bound::Storable(ty) => self.demand(Demand::Value, &self.instance(ty, &generics)),
                 Bound::Known(ty) => self.ranged.push((self.instance(ty, &generics), self.function.clone(), self.at)),
+                Bound::Number(_) | Bound::Iterable(..) | Bound::Collects(..) => return self.fail("no inference"),
                 Bound::Same(a, b) => self.unify(&self.instance(a, &generics), &self.instance(b, &generics))?,
             }
         }
@@ -103,6 +104,12 @@ impl<'a> Inference<'a> {
             Type::Unit => Ty::Unit,
             Type::Bool => Ty::Bool,
             Type::Usize => Ty::Nat,
+            Type::U32 => Ty::Word("u32"),
+            Type::Seq(ty) => Ty::sequence(*boxed(ty)),
+            Type::Iter(ty) => Ty::iterator(*boxed(ty)),
+            Type::Pair(a, b) => Ty::Tuple(vec![*boxed(a), *boxed(b)]),
+            Type::BTreeSet(ty) => Ty::btree(Ty::Set(boxed(ty))),
+            Type::BTreeMap(key, value) => Ty::btree(Ty::Map(boxed(key), boxed(value))),
             Type::Pid => Ty::Pid,
             Type::Phase => Ty::Phase,
             Type::State => self.own.state.clone(),

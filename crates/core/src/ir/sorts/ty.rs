@@ -53,6 +53,8 @@ impl Ty {
     /// The same as a sort of values.
     pub fn of(sort: &Sort) -> Ty {
         match sort {
+            _ if let Some(element) = sort.as_sequence() => Ty::sequence(Ty::of(element)),
+            _ if let Some(contents) = sort.as_btree() => Ty::btree(Ty::of(contents)),
             Sort::Unit => Ty::Unit,
             Sort::Bool => Ty::Bool,
             Sort::Nat => Ty::Nat,
@@ -72,6 +74,8 @@ impl Ty {
     pub(crate) fn sort(&self, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
         let boxed = |t: &Ty| t.sort(structs).map(Box::new);
         Some(match self {
+            _ if let Some(contents) = self.as_btree() => Sort::btree(contents.sort(structs)?),
+            _ if self.as_iterator().is_some() => return None,
             Ty::Unit | Ty::Var(_) => Sort::Unit,
             Ty::Bool => Sort::Bool,
             Ty::Nat => Sort::Nat,
@@ -90,7 +94,7 @@ impl Ty {
 
     /// Whether it can be kept in an option, a tuple or a set. The others are what functions are given, and only asked.
     pub(super) fn is_value(&self) -> bool {
-        !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_))
+        !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_)) && self.as_iterator().is_none()
     }
 
     /// The same with other types for some names.
@@ -126,6 +130,9 @@ impl Ty {
 impl fmt::Display for Ty {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            _ if let Some(element) = self.as_sequence() => write!(f, "Vec<{element}>"),
+            _ if let Some(item) = self.as_iterator() => write!(f, "impl Iterator<Item = {item}>"),
+            _ if let Some(contents) = self.as_btree() => write!(f, "BTree{contents}"),
             Ty::Var(_) => f.write_str("?"),
             Ty::Unit => f.write_str("()"),
             Ty::Bool => f.write_str("bool"),
@@ -247,7 +254,8 @@ impl Solver {
                 self.transfer_fields(*j, &b)
             }
             (Ty::Var(k), ty) | (ty, Ty::Var(k)) => {
-                if self.occurs(*k, ty) || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_))) {
+                // A `Map` with an unknown key is no `Vec`.
+                if ty.is_reserved() || self.occurs(*k, ty) || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_))) {
                     return false;
                 }
                 self.bound[*k] = Some(ty.clone());

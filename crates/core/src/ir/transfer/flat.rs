@@ -74,6 +74,7 @@ impl Flattener<'_> {
                 let fields = fields.collect::<Result<_, String>>()?;
                 Node::Construct(*constructor, fields, base.as_ref().map(|base| self.boxed(base, scope)).transpose()?)
             }
+            Node::For(_) => return Err("it has a loop".into()),
         };
         Ok(Expr::new(node, e.ty.clone(), e.at))
     }

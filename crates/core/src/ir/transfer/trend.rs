@@ -60,7 +60,7 @@ pub(super) fn trend(reading: &Reading<'_>, e: &Expr, set: &[&Expr]) -> Trend {
         }
         Node::If(..) | Node::Index(..) => UNKNOWN,
         // A flat formula has none of these.
-        Node::Call(..) | Node::LetCond(..) | Node::Match(..) | Node::Block(_) | Node::Let(..) | Node::Set(..) => UNKNOWN,
+        Node::Call(..) | Node::LetCond(..) | Node::Match(..) | Node::Block(_) | Node::Let(..) | Node::Set(..) | Node::For(_) => UNKNOWN,
     }
 }
 

@@ -229,6 +229,25 @@ impl Analysis<'_> {
                 Value::of(bind(pattern, &self.eval(value, variables, control), variables, e.at))
             }
             Node::Set(place, value) => assign(place, self.eval(value, variables, control), variables, control),
+            Node::For(repeated) => {
+                // The source and the exit condition decide how often the body runs.
+                let mut trips = self.eval(&repeated.source, variables, control).all().read_at(e.at);
+                for variable in repeated.pattern.variables() {
+                    variables.insert(variable.id, Value::of(trips.clone()));
+                }
+                loop {
+                    let (before, mut after) = ((variables.clone(), trips.clone()), variables.clone());
+                    let inside = control.clone().union(&trips);
+                    self.eval(&repeated.body, &mut after, &inside);
+                    if let Some(until) = &repeated.until {
+                        trips = trips.union(&self.eval(until, &mut after, &inside).all());
+                    }
+                    join(variables, &after);
+                    if (&*variables, &trips) == (&before.0, &before.1) {
+                        return Value::default();
+                    }
+                }
+            }
         }
     }
 

@@ -58,6 +58,21 @@ pub enum Node {
     Let(Pattern, Box<Expr>),
     /// `place = e`
     Set(Box<Expr>, Box<Expr>),
+    /// `for pattern in source { body }`
+    For(Box<Loop>),
+}
+
+/// A loop over an iterator chain. Its body is the only repeated code that may assign to variables around it.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Loop {
+    /// What each item is bound to.
+    pub pattern: Pattern,
+    /// The iterator.
+    pub source: Expr,
+    /// The body.
+    pub body: Expr,
+    /// Evaluated after each iteration; the loop ends if it holds. It is how `break` and `return` leave the loop.
+    pub until: Option<Expr>,
 }
 
 /// A variable. Its id is unique in the algorithm.
@@ -197,7 +212,7 @@ impl Node {
             Node::Construct(Constructor::Block | Constructor::Sync, ..) => Effects::BLOCKS,
             Node::Nat(_) | Node::Bool(_) | Node::Unit | Node::Var(_) | Node::Field(..) | Node::Op(..) | Node::Not(_) => Effects::NONE,
             Node::Lambda(_) | Node::Construct(..) | Node::Tuple(_) | Node::If(..) | Node::Match(..) | Node::Block(_) => Effects::NONE,
-            Node::Let(..) | Node::LetCond(..) => Effects::NONE,
+            Node::Let(..) | Node::LetCond(..) | Node::For(_) => Effects::NONE,
         }
     }
 }
@@ -212,6 +227,10 @@ macro_rules! children {
             Node::Call(_, es) | Node::Builtin(_, es) | Node::Tuple(es) | Node::Block(es) => es.$iter().collect(),
             Node::Lambda(closure) => vec![&$($mutable)? *closure.body],
             Node::Construct(_, fields, base) => fields.$iter().map(|(_, e)| e).chain(base.$iter().map(|e| &$($mutable)? **e)).collect(),
+            Node::For(repeated) => {
+                let Loop { source, body, until, .. } = &$($mutable)? **repeated;
+                [source, body].into_iter().chain(until).collect()
+            }
             Node::If(c, a, b) => vec![&$($mutable)? **c, a, b],
             Node::Match(e, arms) => {
                 let parts = arms.$iter().flat_map(|Arm { guard, body, .. }| guard.$iter().chain([body]));

@@ -44,6 +44,13 @@ impl<'a> Resolver<'a> {
                 let (process, n) = (pid(process)?, ring_size(usize(n)?)?);
                 Ok(AnyValue::pid(caught(|| process.successor(n))?))
             }),
+            Builtin::Panic(_)
+            | Builtin::Word(_)
+            | Builtin::New(_)
+            | Builtin::Vec(_)
+            | Builtin::Source(_)
+            | Builtin::Adapter(_)
+            | Builtin::Consumer(_) => return wrong("no evaluation"),
             Builtin::Value(ValueOp::Min) => self.binary(args, |a, b| Ok(a.min(b).clone())),
             Builtin::Value(ValueOp::Max) => self.binary(args, |a, b| Ok(a.max(b).clone())),
             // Sets are the only lattices with an IR.

@@ -5,7 +5,7 @@ use heardof_builtins::{Builtin, Effects, Parameter};
 
 const OPERATIONS: usize = Builtin::ALL.len();
 const MAX_PARAMETERS: usize = 8;
-const MAX_SHAPES: usize = 4;
+const MAX_SHAPES: usize = 6;
 
 /// A list with a fixed capacity, for constant evaluation.
 #[derive(Clone, Copy)]
