@@ -135,7 +135,7 @@ pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
         if values.len() > SHOWN {
             names.push(format!(".. ({} values)", values.len()));
         }
-        if !names.is_empty() && round.message.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..))) {
+        if !names.is_empty() && round.message.has_text_or_map() {
             names.push("but no string or map".into());
         }
         let names = if names.is_empty() { format!("no enumerated {}", round.message) } else { names.join(", ") };

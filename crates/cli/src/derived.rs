@@ -7,7 +7,7 @@ use crate::Failure;
 use crate::check::parameters;
 use crate::registry::Entry;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Speaks, SpecKind, SpecText};
-use heardof_core::typed::{FunctionOp, source};
+use heardof_core::typed::{FunctionOp, NewOp, source};
 use heardof_core::{Datum, Interpreted, Sort};
 use serde_json::{Value, json};
 
@@ -52,7 +52,7 @@ fn with_parameters(
 fn assuming(algorithm: &Algorithm, fixed: &Fixed) -> Result<Algorithm, Failure> {
     let mut body = Expr::new(ExprNode::Bool(true));
     for (name, value) in fixed {
-        let why = "formulas have no literals for process ids, strings and maps; leave it out, and the proof covers every value";
+        let why = "formulas have no literals for process ids, strings, maps and `BTreeSet`; leave it out, and the proof covers every value";
         let literal = field_sort(&algorithm.parameters, name).and_then(|sort| literal(value, sort));
         let literal = literal.ok_or_else(|| Failure::usage(format!("--param {name}={value}: {why}")))?;
         let read = Expr::new(ExprNode::Field(Box::new(Expr::new(ExprNode::Var("parameters".into()))), name.clone()));
@@ -99,7 +99,12 @@ fn literal(value: &Datum, sort: &Sort) -> Option<Expr> {
         (Datum::Set(items), Sort::Set(sort)) => {
             source::call(FunctionOp::SetOf, items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?)
         }
-        (Datum::Struct(_, _, values), Sort::Struct(name, sorts)) => ExprNode::Struct(name.to_string(), fields(sorts, values)?, None),
+        (Datum::Struct(_, _, items), Sort::Map(_, sort)) => {
+            source::call(NewOp::Vec, items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?)
+        }
+        (Datum::Struct(_, _, values), Sort::Struct(name, sorts)) if sort.as_btree().is_none() => {
+            ExprNode::Struct(name.to_string(), fields(sorts, values)?, None)
+        }
         (Datum::Variant(index, variant, _, values), Sort::Enum(name, variants)) => {
             ExprNode::Variant(format!("{name}::{variant}"), fields(&variants.get(*index as usize)?.1, values)?)
         }

@@ -5,7 +5,7 @@
 
 use crate::datum::{Datum, Sort};
 use crate::semantics::Stuck;
-use crate::value::{Value, encode_len};
+use crate::value::{Value, encode_len, encode_sequence};
 
 /// Appends the bytes of `datum`, whose sort is `sort`.
 pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck> {
@@ -13,6 +13,15 @@ pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck
     let fields = |values: &[Datum], fields: &[(&str, Sort)], out: &mut Vec<u8>| {
         values.iter().zip(fields).try_for_each(|(value, (_, sort))| encode(value, sort, out))
     };
+    if let (Some(elements), Some(element)) = (datum.as_sequence(), sort.as_sequence()) {
+        let mut result = Ok(());
+        encode_sequence(elements, out, |value, out| {
+            if result.is_ok() {
+                result = encode(value, element, out);
+            }
+        });
+        return result;
+    }
     match (datum, sort) {
         (Datum::Unit, Sort::Unit) => {}
         (Datum::Bool(b), Sort::Bool) => b.encode(out),

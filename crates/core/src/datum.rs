@@ -144,6 +144,9 @@ impl Datum {
         if sort == wanted {
             f(self);
         }
+        if let (Some(values), Some(element)) = (self.as_sequence(), sort.as_sequence()) {
+            return values.iter().for_each(|v| v.occurrences(element, wanted, f));
+        }
         match (self, sort) {
             (Datum::Tuple(values), Sort::Tuple(sorts)) => values.iter().zip(sorts).for_each(|(v, s)| v.occurrences(s, wanted, f)),
             (Datum::Option(Some(value)), Sort::Option(sort)) => value.occurrences(sort, wanted, f),
@@ -194,6 +197,12 @@ impl fmt::Display for Datum {
             }
             f.write_str(" }")
         }
+        if let Some(elements) = self.as_sequence() {
+            return list(f, "[", elements, "]");
+        }
+        if let Some(contents) = self.as_btree() {
+            return contents.fmt(f);
+        }
         match self {
             Datum::Unit => f.write_str("()"),
             Datum::Bool(b) => write!(f, "{b}"),
@@ -228,6 +237,15 @@ impl fmt::Display for Datum {
 impl fmt::Display for Sort {
     /// As Rust would write the type.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(element) = self.as_sequence() {
+            return match self.array_len() {
+                Some(len) => write!(f, "[{element}; {len}]"),
+                None => write!(f, "Vec<{element}>"),
+            };
+        }
+        if let Some(contents) = self.as_btree() {
+            return write!(f, "BTree{contents}");
+        }
         match self {
             Sort::Unit => f.write_str("()"),
             Sort::Bool => f.write_str("bool"),
@@ -254,11 +272,21 @@ impl Sort {
             || match self {
                 Sort::Tuple(sorts) => sorts.iter().any(|s| s.any(test)),
                 Sort::Option(s) | Sort::Set(s) => s.any(test),
-                Sort::Map(k, v) => k.any(test) || v.any(test),
+                Sort::Map(k, v) => self.as_sequence().is_none() && k.any(test) || v.any(test),
                 Sort::Struct(_, fields) => fields.iter().any(|(_, s)| s.any(test)),
                 Sort::Enum(_, variants) => variants.iter().any(|(_, fields)| fields.iter().any(|(_, s)| s.any(test))),
                 _ => false,
             }
+    }
+    /// Whether it has a string or a map inside. Their values are not enumerated.
+    #[doc(hidden)]
+    pub fn has_text_or_map(&self) -> bool {
+        self.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..)) && sort.as_sequence().is_none())
+    }
+    /// Whether it has a `Vec` inside. Its values are enumerated up to a length: see [`Bounds::length`].
+    #[doc(hidden)]
+    pub fn has_vec(&self) -> bool {
+        self.any(&|sort| sort.as_sequence().is_some() && sort.array_len().is_none())
     }
     /// Every value of this sort within `bounds`, in order. Strings, maps and sets of more than [`LARGEST_POWER_SET`] things are not
     /// enumerated: an empty list, so `Option<String>` yields only `None`. The list has no size limit: for the sort of a user's
@@ -275,7 +303,7 @@ impl Sort {
     /// # Errors
     /// If the sort contains a string or a map, or has more than `limit` values. Nothing is allocated in these cases.
     pub fn try_enumerate(&self, bounds: &Bounds, limit: usize) -> Result<Vec<Datum>, EnumerationError> {
-        if self.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..))) {
+        if self.has_text_or_map() {
             return Err(EnumerationError::Unsupported);
         }
         let enumeration = Enumeration { bounds, set_elements: 0..=u128::MAX };
@@ -326,7 +354,16 @@ impl Enumeration<'_> {
         least.max(*range.start())..(least + count).min(*range.end() + 1)
     }
 
+    /// The lengths of a `Vec` or an array that are within the bounds.
+    fn lengths(&self, sequence: &Sort) -> RangeInclusive<usize> {
+        sequence.array_len().map_or(0..=self.bounds.length(), |len| len..=len)
+    }
+
     fn count(&self, sort: &Sort) -> u128 {
+        if let Some(element) = sort.as_sequence() {
+            let of_length = |len| self.count(element).saturating_pow(u32::try_from(len).unwrap_or(u32::MAX));
+            return self.lengths(sort).map(of_length).fold(0, u128::saturating_add);
+        }
         match sort {
             Sort::Unit => 1,
             Sort::Bool => 2,
@@ -358,6 +395,11 @@ impl Enumeration<'_> {
 
     fn values(&self, sort: &Sort) -> Vec<Datum> {
         let bounds = self.bounds;
+        if let Some(element) = sort.as_sequence() {
+            let mut all: Vec<_> = self.lengths(sort).flat_map(|len| self.rows(std::iter::repeat_n(element, len))).collect();
+            all.sort();
+            return all.into_iter().map(Datum::sequence).collect();
+        }
         match sort {
             Sort::Unit => vec![Datum::Unit],
             Sort::Bool => vec![Datum::Bool(false), Datum::Bool(true)],
@@ -414,6 +456,16 @@ pub struct Bounds {
     /// The largest count.
     pub nat: usize,
 }
+
+impl Bounds {
+    /// The length up to which a `Vec` is enumerated: the number of values, but at most 3.
+    pub fn length(&self) -> usize {
+        self.values.min(LONGEST_VEC)
+    }
+}
+
+/// The most elements of a `Vec` that is enumerated.
+const LONGEST_VEC: usize = 3;
 
 /// All ways to choose one element of each list.
 pub fn product(lists: impl IntoIterator<Item = Vec<Datum>>) -> Vec<Vec<Datum>> {

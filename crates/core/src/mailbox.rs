@@ -173,8 +173,25 @@ impl<M> Mailbox<M> {
     pub(crate) fn at(&self, place: usize) -> &M {
         &self.messages[place].1
     }
-    fn values(&self) -> impl DoubleEndedIterator<Item = &M> {
+    /// The messages in the order of their senders.
+    pub fn values(&self) -> impl DoubleEndedIterator<Item = &M> + ExactSizeIterator {
         self.messages.iter().map(|(_, m)| m)
+    }
+}
+
+impl<M> IntoIterator for Mailbox<M> {
+    type Item = (Pid, M);
+    type IntoIter = std::vec::IntoIter<(Pid, M)>;
+    fn into_iter(self) -> Self::IntoIter {
+        self.messages.into_iter()
+    }
+}
+
+impl<'a, M> IntoIterator for &'a Mailbox<M> {
+    type Item = (Pid, &'a M);
+    type IntoIter = std::iter::Map<std::slice::Iter<'a, (Pid, M)>, fn(&'a (Pid, M)) -> (Pid, &'a M)>;
+    fn into_iter(self) -> Self::IntoIter {
+        self.messages.iter().map(|(q, m)| (*q, m))
     }
 }
 
@@ -320,6 +337,10 @@ impl<M: Clone + Eq> Mailbox<M> {
             _ => values[0].clone(),
         };
         candidates.iter().map(|(k, values)| (k.clone(), one(values))).collect()
+    }
+    /// The mailbox of the messages that satisfy `test`.
+    pub fn filter(&self, test: impl Fn(&M) -> bool) -> Mailbox<M> {
+        self.map(|m| test(m).then(|| m.clone()))
     }
     /// The mailbox of `f(m)` where it is defined.
     pub fn map<N>(&self, f: impl Fn(&M) -> Option<N>) -> Mailbox<N> {

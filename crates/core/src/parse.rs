@@ -113,7 +113,26 @@ impl<'a> Parser<'a> {
         if values.len() == fields.len() { Ok(Arc::new(values)) } else { self.fail(format!("{} values", fields.len())) }
     }
 
+    /// `[a, b]`; `len` is the length of an array.
+    fn sequence(&mut self, element: &Sort, len: Option<usize>) -> Result<Datum, ParseError> {
+        let mut items = vec![];
+        self.list("[", "]", |parser, _| {
+            items.push(parser.value(element)?);
+            Ok(())
+        })?;
+        match len {
+            Some(len) if len != items.len() => self.fail(format!("{len} values")),
+            _ => Ok(Datum::sequence(items)),
+        }
+    }
+
     fn value(&mut self, sort: &Sort) -> Result<Datum, ParseError> {
+        if let Some(element) = sort.as_sequence() {
+            return self.sequence(element, sort.array_len());
+        }
+        if let Some(contents) = sort.as_btree() {
+            return self.value(contents).map(Datum::btree);
+        }
         Ok(match sort {
             Sort::Unit => {
                 self.expect("(")?;

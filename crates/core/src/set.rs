@@ -1,4 +1,4 @@
-//! Finite sets and finite partial functions, as the logic has them.
+//! Finite sets, as the logic has them.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -23,7 +23,7 @@ fn sorted_places(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<
 }
 
 /// The elements of both ordered lists in order; of equal ones that of `first`.
-fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> Ordering) -> Vec<T> {
+pub(crate) fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> Ordering) -> Vec<T> {
     let mut all = Vec::with_capacity(first.len() + second.len());
     let mut rest = second;
     for item in first {
@@ -105,11 +105,18 @@ impl<T> Set<T> {
     pub fn first(&self) -> Option<&T> {
         self.0.first()
     }
+    /// The largest element.
+    pub fn last(&self) -> Option<&T> {
+        self.0.last()
+    }
+    /// Takes all elements away.
+    pub fn clear(&mut self) {
+        self.0.clear();
+    }
 }
 
-/// For tools that use the memory of a set again.
 impl<T: Ord> Set<T> {
-    /// Becomes the set of these elements.
+    /// Becomes the set of these elements, in the memory that it has.
     pub fn refill(&mut self, elements: impl IntoIterator<Item = T>) {
         self.0.clear();
         self.0.extend(elements);
@@ -161,6 +168,14 @@ impl<T: Ord + Clone> Set<T> {
     pub fn is_subset(&self, other: &Self) -> bool {
         self.all(|t| other.contains(t))
     }
+    /// self ⊇ other
+    pub fn is_superset(&self, other: &Self) -> bool {
+        other.is_subset(self)
+    }
+    /// Whether no element is in both.
+    pub fn is_disjoint(&self, other: &Self) -> bool {
+        !self.any(|t| other.contains(t))
+    }
     /// The elements that satisfy `test`.
     pub fn filter(&self, test: impl Fn(&T) -> bool) -> Self {
         Set(self.0.iter().filter(|t| test(t)).cloned().collect())
@@ -171,95 +186,31 @@ impl<T: Ord + Clone> Set<T> {
     }
 }
 
-/// A finite partial function. Kept sorted by key.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Map<K, V>(Vec<(K, V)>);
-
-impl<K, V> Default for Map<K, V> {
-    fn default() -> Self {
-        Map(Vec::new())
+impl<T> IntoIterator for Set<T> {
+    type Item = T;
+    type IntoIter = std::vec::IntoIter<T>;
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
     }
 }
 
-impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for Map<K, V> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_map().entries(self.0.iter().map(|(k, v)| (k, v))).finish()
+impl<'a, T> IntoIterator for &'a Set<T> {
+    type Item = &'a T;
+    type IntoIter = std::slice::Iter<'a, T>;
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter()
     }
 }
 
-impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
-    /// Of several values for one key the first is kept.
-    fn from_iter<I: IntoIterator<Item = (K, V)>>(items: I) -> Self {
-        Map::of_list(items.into_iter().collect())
+impl<T: Ord> Extend<T> for Set<T> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, elements: I) {
+        self.0.extend(elements);
+        *self = Set::of_list(std::mem::take(&mut self.0));
     }
 }
 
-impl<K: Ord, V> Map<K, V> {
-    fn of_list(mut items: Vec<(K, V)>) -> Self {
-        sort(&mut items, |a, b| a.0.cmp(&b.0));
-        items.dedup_by(|later, earlier| later.0 == earlier.0);
-        Map(items)
-    }
-}
-
-impl<K, V> Map<K, V> {
-    /// The function defined nowhere.
-    pub fn new() -> Self {
-        Self::default()
-    }
-    /// The size of the domain.
-    pub fn len(&self) -> usize {
-        self.0.len()
-    }
-    /// Whether it is defined nowhere.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-    /// The pairs, by key.
-    pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.0.iter().map(|(k, v)| (k, v))
-    }
-}
-
-impl<K: Ord + Clone, V: Clone> Map<K, V> {
-    /// { k ↦ f(k) : k ∈ domain }
-    pub fn on(domain: &Set<K>, f: impl Fn(&K) -> V) -> Self {
-        Map(domain.iter().map(|k| (k.clone(), f(k))).collect())
-    }
-    /// The value at `k`, if defined.
-    pub fn get(&self, k: &K) -> Option<&V> {
-        self.0.binary_search_by(|(key, _)| key.cmp(k)).ok().map(|place| &self.0[place].1)
-    }
-    /// Defines or redefines the value at `k`.
-    pub fn insert(&mut self, k: K, v: V) {
-        match self.0.binary_search_by(|(key, _)| key.cmp(&k)) {
-            Ok(place) => self.0[place].1 = v,
-            Err(place) => self.0.insert(place, (k, v)),
-        }
-    }
-    /// Makes it undefined at `k`.
-    pub fn remove(&mut self, k: &K) {
-        if let Ok(place) = self.0.binary_search_by(|(key, _)| key.cmp(k)) {
-            self.0.remove(place);
-        }
-    }
-    /// The domain.
-    pub fn keys(&self) -> Set<K> {
-        self.0.iter().map(|(k, _)| k.clone()).collect()
-    }
-    /// The image.
-    pub fn values(&self) -> Set<V>
-    where
-        V: Ord,
-    {
-        self.0.iter().map(|(_, v)| v.clone()).collect()
-    }
-    /// Defined where either is; where both are, self wins.
-    pub fn merge(&self, other: &Self) -> Self {
-        Map(merged(&self.0, &other.0, |a, b| a.0.cmp(&b.0)))
-    }
-    /// The largest key.
-    pub fn max_key(&self) -> Option<&K> {
-        self.0.last().map(|(k, _)| k)
+impl<'a, T: Ord + Copy + 'a> Extend<&'a T> for Set<T> {
+    fn extend<I: IntoIterator<Item = &'a T>>(&mut self, elements: I) {
+        self.extend(elements.into_iter().copied());
     }
 }

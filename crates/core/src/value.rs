@@ -1,5 +1,7 @@
 //! What every message, input, parameter and field of a state can do; `derive(Data)` and `derive(State)` implement it.
 
+mod standard;
+
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
 use crate::{Map, Phase, Pid, Set};
@@ -14,7 +16,7 @@ use std::sync::Arc;
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a value of the language",
     note = "write `#[derive(Data)]` on it (messages, inputs, parameters) or `#[derive(State)]` (the state of a process)",
-    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Set and Map"
+    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
 )]
 pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     /// The sort of the type.
@@ -135,6 +137,42 @@ pub(crate) fn decode_len(input: &mut &[u8]) -> Result<usize, DecodeError> {
     let bytes = take(input, 4)?;
     let len = u32::from_le_bytes(bytes.try_into().expect("four bytes were taken")) as usize;
     if len > input.len() { Err(DecodeError::Truncated { missing: len - input.len() }) } else { Ok(len) }
+}
+
+/// The size of a set or map. Its only element may take no bytes, as in `{()}`.
+pub(crate) fn decode_size(input: &mut &[u8]) -> Result<usize, DecodeError> {
+    if **input == 1_u32.to_le_bytes() { take(input, 4).map(|_| 1) } else { decode_len(input) }
+}
+
+/// Writes the elements of a `Vec` or an array. One that takes no bytes, such as `()`, is written as a zero, so that [`decode_len`]
+/// bounds every length.
+pub(crate) fn encode_sequence<T>(elements: &[T], out: &mut Vec<u8>, mut encode: impl FnMut(&T, &mut Vec<u8>)) {
+    encode_len(elements.len(), out);
+    for element in elements {
+        let before = out.len();
+        encode(element, out);
+        if out.len() == before {
+            out.push(0);
+        }
+    }
+}
+
+/// Reads what [`encode_sequence`] wrote. `len` is the length of an array.
+pub(crate) fn decode_sequence<T>(
+    input: &mut &[u8],
+    len: Option<usize>,
+    decode: impl Fn(&mut &[u8]) -> Result<T, DecodeError>,
+) -> Result<Vec<T>, DecodeError> {
+    let found = decode_len(input)?;
+    if len.is_some_and(|len| len != found) {
+        return Err(DecodeError::NotCanonical { of: "array" });
+    }
+    let element = |_| {
+        let before = input.len();
+        let element = decode(input)?;
+        if input.len() == before && take(input, 1)? != [0] { Err(DecodeError::NotCanonical { of: "sequence" }) } else { Ok(element) }
+    };
+    (0..found).map(element).collect()
 }
 
 macro_rules! words {
@@ -378,7 +416,7 @@ impl<T: Value + Ord> Value for Set<T> {
         self.iter().for_each(|t| t.encode(out));
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
-        let len = decode_len(input)?;
+        let len = decode_size(input)?;
         let items = (0..len).map(|_| T::decode(input)).collect::<Result<Vec<T>, _>>()?;
         if items.is_sorted_by(|a, b| a < b) { Ok(items.into_iter().collect()) } else { Err(DecodeError::NotCanonical { of: "set" }) }
     }
@@ -416,7 +454,7 @@ impl<K: Value + Ord, V: Value> Value for Map<K, V> {
         });
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
-        let len = decode_len(input)?;
+        let len = decode_size(input)?;
         let items = (0..len).map(|_| Ok((K::decode(input)?, V::decode(input)?))).collect::<Result<Vec<_>, DecodeError>>()?;
         if items.is_sorted_by(|a, b| a.0 < b.0) { Ok(items.into_iter().collect()) } else { Err(DecodeError::NotCanonical { of: "map" }) }
     }

@@ -91,6 +91,7 @@ fn outline(value: &Datum) -> u64 {
         Datum::Bool(flag) => u64::from(*flag),
         Datum::Nat(number) => MAX_LENGTH.min(*number),
         Datum::Option(item) => item.as_ref().map_or(0, |item| mix(1, outline(item))),
+        Datum::Struct(_, _, items) if value.as_sequence().is_some() => MAX_LENGTH.min(items.len() as u64),
         Datum::Tuple(items) | Datum::Struct(_, _, items) => items.iter().map(outline).fold(0, mix),
         Datum::Variant(number, _, _, items) => items.iter().map(outline).fold(u64::from(*number), mix),
         Datum::Set(items) => MAX_LENGTH.min(items.len() as u64),

@@ -37,8 +37,24 @@ fn change(path: &str, before: &Datum, after: &Datum, found: &mut Vec<String>) {
     found.extend(if !parts.is_empty() && length(&parts) < length(&whole) { parts } else { whole });
 }
 
-/// The changes inside a struct, tuple, set or map; none for other values.
+/// The elements of a sequence that changed, or else all from the first difference on.
+fn changed_elements(path: &str, old: &[Datum], new: &[Datum]) -> Vec<String> {
+    let mut found = vec![];
+    if old.len() == new.len() {
+        old.iter().zip(new).enumerate().for_each(|(k, (old, new))| change(&format!("{path}[{k}]"), old, new, &mut found));
+    } else {
+        let common = old.iter().zip(new).take_while(|(old, new)| old == new).count();
+        found.push(format!("{path}[{common}..]: {}", Datum::sequence(new[common..].to_vec())));
+    }
+    found
+}
+
+/// The changes inside a struct, tuple, sequence, set or map; none for other values.
 fn changed_parts(path: &str, before: &Datum, after: &Datum) -> Vec<String> {
+    if let (Some(old), Some(new)) = (before.as_sequence(), after.as_sequence()) {
+        return changed_elements(path, old, new);
+    }
+    let (before, after) = (before.as_btree().unwrap_or(before), after.as_btree().unwrap_or(after));
     let (mut found, mut added, mut removed) = (vec![], vec![], vec![]);
     match (before, after) {
         (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) => {
@@ -80,7 +96,12 @@ mod tests {
         let set = Sort::Set(Box::new(Sort::Nat));
         let map = Sort::Map(Box::new(Sort::Nat), Box::new(set.clone()));
         let pair = Sort::Tuple(vec![Sort::Bool, set.clone()]);
+        let (list, btree) = (Sort::sequence(Sort::Nat), Sort::btree(set.clone()));
         let table = [
+            (&list, "[L]", "[L, 7]", "state[5..]: [7]"),
+            (&list, "[L, 7]", "[L]", "state[5..]: []"),
+            (&list, "[1, L]", "[2, L]", "state[0]: 2"),
+            (&btree, "{L}", "{2, L}", "state: +{2}"),
             (&set, "{1}", "{1}", ""),
             (&set, "{1}", "{1, 2}", "state: {1, 2}"),
             (&set, "{1, L}", "{2, L}", "state: +{2}; state: -{1}"),

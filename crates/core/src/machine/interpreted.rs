@@ -137,6 +137,12 @@ fn evaluate_with(
 /// The Rust type of a value, with `_` where the value does not show it.
 fn type_of(value: &Datum, unsigned: &str, signed: &str) -> String {
     let of = |part: Option<&Datum>| part.map_or("_".into(), |part| type_of(part, unsigned, signed));
+    if let Some(elements) = value.as_sequence() {
+        return format!("Vec<{}>", of(elements.first()));
+    }
+    if let Some(contents) = value.as_btree() {
+        return format!("BTree{}", of(Some(contents)));
+    }
     match value {
         Datum::Unit => "()".into(),
         Datum::Bool(_) => "bool".into(),

@@ -5,7 +5,7 @@
 use super::value::{AnyValue, Bare};
 use crate::context::Coin;
 use crate::datum::{Datum, Sort, leak_names};
-use crate::value::{DecodeError, Value, decode_len, encode_len, take};
+use crate::value::{DecodeError, Value, decode_sequence, decode_size, encode_len, encode_sequence, take};
 use crate::{Phase, Pid};
 use std::sync::Arc;
 
@@ -31,6 +31,8 @@ pub(super) enum Format {
     Option(Box<Format>),
     Set(Box<Format>),
     Map(Box<(Format, Format)>),
+    /// A `Vec`, or an array with its length.
+    Sequence(Box<Format>, Option<usize>),
 }
 
 impl Format {
@@ -50,6 +52,7 @@ impl Format {
             Sort::Tuple(sorts) => Format::Tuple(sorts.iter().map(Format::of).collect()),
             Sort::Option(sort) => Format::Option(Box::new(Format::of(sort))),
             Sort::Set(sort) => Format::Set(Box::new(Format::of(sort))),
+            Sort::Map(_, element) if sort.as_sequence().is_some() => Format::Sequence(Box::new(Format::of(element)), sort.array_len()),
             Sort::Map(key, value) => Format::Map(Box::new((Format::of(key), Format::of(value)))),
             Sort::Struct(name, fields) => Format::Struct(name, leak_names(fields), all(fields)),
             Sort::Enum(name, variants) => {
@@ -91,6 +94,7 @@ impl Format {
                 out.push(*k as u8);
                 all(&variants[*k as usize].2, values, out);
             }
+            (Format::Sequence(element, _), Bare::Fields(values)) => encode_sequence(values, out, |value, out| element.encode(value, out)),
             (Format::Set(element), Bare::Set(elements)) => {
                 encode_len(elements.len(), out);
                 elements.iter().for_each(|value| element.encode(value, out));
@@ -128,15 +132,16 @@ impl Format {
             Format::Option(inner) => {
                 return if bool::decode(input)? { inner.decode(input).map(AnyValue::some) } else { Ok(AnyValue::NONE) };
             }
+            Format::Sequence(element, len) => Bare::Fields(decode_sequence(input, *len, |input| element.decode(input))?.into()),
             Format::Set(element) => {
-                let elements = (0..decode_len(input)?).map(|_| element.decode(input)).collect::<Result<Arc<[_]>, _>>()?;
+                let elements = (0..decode_size(input)?).map(|_| element.decode(input)).collect::<Result<Arc<[_]>, _>>()?;
                 if !elements.is_sorted_by(|a, b| a < b) {
                     return Err(DecodeError::NotCanonical { of: "set" });
                 }
                 Bare::Set(elements)
             }
             Format::Map(entry) => {
-                let len = decode_len(input)?;
+                let len = decode_size(input)?;
                 let entries = (0..len).map(|_| Ok((entry.0.decode(input)?, entry.1.decode(input)?))).collect::<Result<Arc<[_]>, _>>()?;
                 if !entries.is_sorted_by(|a, b| a.0 < b.0) {
                     return Err(DecodeError::NotCanonical { of: "map" });
@@ -165,6 +170,9 @@ impl Format {
                 Bare::Variant(k as u32, all(&variants[k].2))
             }
             Format::Option(inner) => return inner.drawn(random).some(),
+            Format::Sequence(element, len) => {
+                Bare::Fields((0..len.unwrap_or(1) as u64).map(|k| element.drawn(random.wrapping_add(k))).collect())
+            }
             Format::Set(element) => Bare::Set([element.drawn(random)].into()),
             Format::Map(entry) => Bare::Map([(entry.0.drawn(random), entry.1.drawn(random))].into()),
         })
@@ -192,6 +200,10 @@ impl Format {
             }
             (Format::Option(_), Datum::Option(None)) => Bare::None,
             (Format::Option(inner), Datum::Option(Some(value))) => return inner.value(value).map(AnyValue::some),
+            (Format::Sequence(element, len), _) => {
+                let values = datum.as_sequence().filter(|values| len.is_none_or(|len| len == values.len()))?;
+                Bare::Fields(values.iter().map(|value| element.value(value)).collect::<Option<_>>()?)
+            }
             (Format::Set(element), Datum::Set(elements)) => {
                 Bare::Set(elements.iter().map(|value| element.value(value)).collect::<Option<_>>()?)
             }
@@ -227,6 +239,7 @@ impl Format {
                 let (name, names, formats) = &variants[*k as usize];
                 Datum::Variant(*k, name, names, all(formats, values))
             }
+            (Format::Sequence(element, _), Bare::Fields(values)) => Datum::sequence(values.iter().map(|v| element.datum(v)).collect()),
             (Format::Set(element), Bare::Set(elements)) => {
                 Datum::Set(Arc::new(elements.iter().map(|value| element.datum(value)).collect()))
             }
@@ -263,6 +276,8 @@ pub(super) fn occurrences(value: &AnyValue, sort: &Sort, wanted: &Sort, f: &mut 
             values.iter().zip(&variants[*k as usize].1).for_each(|(v, (_, s))| occurrences(v, s, wanted, f));
         }
         (Sort::Set(element), Bare::Set(elements)) => elements.iter().for_each(|v| occurrences(v, element, wanted, f)),
+        // A sequence.
+        (Sort::Map(_, element), Bare::Fields(values)) => values.iter().for_each(|v| occurrences(v, element, wanted, f)),
         (Sort::Map(key, value), Bare::Map(entries)) => entries.iter().for_each(|(k, v)| {
             occurrences(k, key, wanted, f);
             occurrences(v, value, wanted, f);
@@ -276,6 +291,7 @@ mod tests {
     use super::*;
     use crate::value::encoded;
     use crate::{Map, Set};
+    use std::collections::{BTreeMap, BTreeSet};
 
     /// Bytes and untyped value are those of the compiled type, and both are read back; shortened bytes are refused as there.
     fn check<T: Value>(typed: T) {
@@ -308,11 +324,13 @@ mod tests {
         check((Set::of([3_u8, 1, 2]), Set::<u64>::new()));
         check(Set::of([None, Some(3_u8), Some(0)]));
         check([(1_u8, true), (0, false)].into_iter().collect::<Map<u8, bool>>());
+        check((vec![Some(3_u8), None], vec![(); 2], [true, false], Set::of([()])));
+        check((BTreeSet::from([3_u8, 1]), BTreeMap::from([(1_u8, vec![true])])));
     }
 
     #[test]
     fn drawn_values_are_of_their_sort_and_differ() {
-        type Many = (u64, Option<i32>, Set<u16>, Map<u8, String>, ((i64, Pid, Phase), bool));
+        type Many = (u64, Option<i32>, Set<u16>, Map<u8, String>, ((i64, Pid, Phase), bool, Vec<u8>, [u8; 2]));
         let format = Format::of(&Many::sort());
         let drawn: Vec<Datum> = (0..100).map(|number| format.datum(&format.drawn(number))).collect();
         assert!(drawn.iter().all(|datum| Many::from_datum(datum).is_some()));
