@@ -18,13 +18,14 @@
 //! |---|---|
 //! | `plan` | lists the formulas to compare |
 //! | `sample`, `run` | draw values and execute the algorithm |
-//! | `window` | gives symbols their values in an execution |
+//! | `window`, `parts` | give symbols their values in an execution |
 //! | `evaluate`, `witness` | evaluate formulas, and search for values of auxiliary symbols |
 //! | `compare` | compares one formula at one place of an execution |
 //! | `report` | the results |
 
 mod compare;
 mod evaluate;
+mod parts;
 mod plan;
 mod report;
 mod run;

@@ -37,7 +37,9 @@
 //! * Values are integers; where only their order and equality is used, whatever holds of all integers holds of what the program has.
 //!   Where the algorithm calculates with them, they are in the range of their word: see `words`.
 //! * An element of a type parameter that is a join-semilattice is a value with an order of its own: see `lattice`.
-//! * Where an option is none, the symbol of its value stands for anything.
+//! * Where an option is none, the symbol of its value stands for anything. So does an entry outside of a sequence or map.
+//! * A collection is a few functions with its places or keys as further arguments: see `value`. That it is finite is used only to choose
+//!   from it and to count it. A collection whose keys have no formulas has no symbols, and whatever reads it is not covered.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike; see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of `choose_from`.
 //! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption.
@@ -69,18 +71,22 @@ mod lattice;
 mod liveness;
 mod loops;
 mod mailbox;
+mod maps;
+mod members;
 mod occurs;
 mod operators;
 mod options;
 mod panics;
 mod patterns;
 pub(crate) mod record;
+mod reserved;
 mod rotations;
 mod rounds;
 mod sequences;
 mod sets;
 mod simplify;
 mod sources;
+mod substitute;
 mod symbols;
 mod system;
 mod value;
@@ -139,8 +145,8 @@ pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
 /// The error says why the algorithm has no symbols.
 fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
     let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-    let start = || World::new(&typed, lattice::lattices(algorithm), words::matter(&typed)).map(Assembly::new);
-    let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())??;
+    let start = || Assembly::new(World::new(&typed, lattice::lattices(algorithm), words::matter(&typed)));
+    let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {

@@ -75,7 +75,11 @@ impl<'a> Sampler<'a> {
                 let draws = self.below(if **element == Sort::Pid { 2 * self.n + 1 } else { 4 });
                 Datum::set((0..draws).map(|_| self.value(element)))
             }
-            Sort::Map(key, value) => Datum::map((0..self.below(3)).map(|_| (self.value(key), self.value(value))).collect()),
+            Sort::Map(_, entry) if sort.as_sequence().is_some() => {
+                let len = sort.array_len().unwrap_or_else(|| self.below(4));
+                Datum::sequence((0..len).map(|_| self.value(entry)).collect())
+            }
+            Sort::Map(key, value) => Datum::map((0..self.below(4)).map(|_| (self.value(key), self.value(value))).collect()),
             Sort::Struct(name, fields) => Datum::Struct(name, names(fields), self.fields(fields)),
             Sort::Enum(_, variants) if variants.is_empty() => Datum::Unit,
             Sort::Enum(_, variants) => {

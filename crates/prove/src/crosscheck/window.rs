@@ -4,8 +4,9 @@
 //! set of processes is a bit mask.
 
 use super::Obstacle;
+use super::parts::{Found, find, scalar};
 use super::run::{Run, Step, scalars};
-use crate::lower::record::{Leaf, Meaning, Rotation, Selector, Whole, lattices};
+use crate::lower::record::{Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices};
 use crate::term::{Fun, Sort};
 use heardof_core::context::Coin;
 use heardof_core::system::SystemData;
@@ -126,15 +127,33 @@ impl<'a> Window<'a> {
                 let element = |k: usize| self.universe.elements.get(arguments[k] as usize).ok_or(Obstacle::Unsupported);
                 element(0)?.is_subset(element(1)?).into()
             }
-            Meaning::Part { of, ref path, leaf } => {
-                let is_result = matches!((of, self.result), (Whole::State { copy }, Some((result, _))) if copy == result);
-                return match path.iter().try_fold(self.whole(of, arguments)?, select) {
-                    Some(part) => self.encode(part, leaf, sort),
-                    None if is_result => Ok(Reading::Open),
-                    None => Ok(self.arbitrary(fun, sort, arguments)),
-                };
-            }
+            Meaning::Reserved(Reserved::Index | Reserved::Conversion(..)) => arguments[0],
+            Meaning::Part { of, ref path, leaf } => return self.part((fun, sort), (of, path, leaf), arguments),
         }))
+    }
+
+    fn part(&self, (fun, sort): (Fun, Sort), (of, path, leaf): (Whole, &[Selector], Leaf), arguments: &[i64]) -> Result<Reading, Obstacle> {
+        let keys = match of {
+            Whole::Parameters => arguments,
+            Whole::State { .. } | Whole::Input | Whole::Request { .. } => &arguments[1..],
+            Whole::Forged { .. } => &arguments[2..],
+        };
+        let is_result = matches!((of, self.result), (Whole::State { copy }, Some((result, _))) if copy == result);
+        let in_collection = path.iter().any(|selector| matches!(selector, Selector::Place | Selector::Key(_)));
+        match (find(self.whole(of, arguments)?, path, keys)?, of) {
+            (Found::Part(_), _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(1)),
+            (Found::LastAbsent, _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(0)),
+            (Found::Part(part), _) => self.encode(part, leaf, sort),
+            // A frame copies what is absent from a collection. No other formula of a round says anything of it.
+            (_, Whole::State { copy: copy @ 1.. }) if in_collection && is_result => {
+                self.part((fun, sort), (Whole::State { copy: copy - 1 }, path, leaf), arguments)
+            }
+            // A map inside of something absent is finite as well.
+            _ if leaf == Leaf::IsPresent => Ok(Reading::Scalar(0)),
+            _ if in_collection => Ok(self.arbitrary(Fun(path.len() as u32), sort, arguments)),
+            _ if is_result => Ok(Reading::Open),
+            _ => Ok(self.arbitrary(fun, sort, arguments)),
+        }
     }
 
     fn whole(&self, of: Whole, arguments: &[i64]) -> Result<&'a Datum, Obstacle> {
@@ -157,6 +176,7 @@ impl<'a> Window<'a> {
         Ok(Reading::Scalar(match (leaf, part) {
             (Leaf::IsSome, Datum::Option(content)) => content.is_some().into(),
             (Leaf::OptionalNumber, Datum::Option(content)) => content.as_deref().map_or(Ok(-1), scalar)?,
+            (Leaf::Length, _) => part.as_sequence().ok_or(Obstacle::Unsupported)?.len() as i64,
             (Leaf::Tag, Datum::Variant(index, ..)) => (*index).into(),
             (Leaf::Value, Datum::Set(set)) => match sort {
                 Sort::Opaque(_) => self.universe.elements.binary_search(set).map_err(|_| Obstacle::Unsupported)? as i64,
@@ -242,29 +262,6 @@ fn adversary(step: &Step, p: Pid) -> String {
     text
 }
 
-/// A part of a value; `None` if it is absent.
-fn select<'d>(value: &'d Datum, selector: &Selector) -> Option<&'d Datum> {
-    match (*selector, value) {
-        (Selector::Field(field), Datum::Tuple(parts) | Datum::Struct(_, _, parts)) => parts.get(field),
-        (Selector::Content, Datum::Option(content)) => content.as_deref(),
-        (Selector::VariantField { variant, field }, Datum::Variant(index, _, _, parts)) if *index as usize == variant => parts.get(field),
-        _ => None,
-    }
-}
-
 fn mask(processes: &Set<Pid>) -> i64 {
     processes.iter().map(|p| 1 << p.index()).sum()
-}
-
-fn scalar(value: &Datum) -> Result<i64, Obstacle> {
-    match value {
-        Datum::Bool(truth) => Ok((*truth).into()),
-        Datum::Nat(k) => i64::try_from(*k).map_err(|_| Obstacle::Overflow),
-        Datum::Int(k) => Ok(*k),
-        Datum::Pid(p) => Ok(p.index() as i64),
-        Datum::Phase(phase) => i64::try_from(phase.number()).map_err(|_| Obstacle::Overflow),
-        // All strings of an execution are single letters: an algorithm cannot compute others.
-        Datum::Text(text) if let [letter] = text.as_bytes() => Ok((*letter).into()),
-        _ => Err(Obstacle::Unsupported),
-    }
 }

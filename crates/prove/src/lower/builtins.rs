@@ -11,7 +11,7 @@ use super::world::Lowered;
 use crate::injected_bug::{Bug, injected};
 use crate::term::Term;
 use heardof_core::ir::Pos;
-use heardof_core::typed::{Builtin, ContextOp, Expr, FunctionOp, MapOp, SetOp, ValueOp};
+use heardof_core::typed::{Builtin, ContextOp, Expr, FunctionOp, SetOp, ValueOp};
 
 /// The error for an operation that has no formula.
 pub(super) fn unsupported<T>(at: Pos, op: impl Into<Builtin>) -> Lowered<T> {
@@ -22,18 +22,18 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn builtin(&mut self, e: &'a Expr, op: Builtin, args: &'a [Expr]) -> Lowered<Value> {
         let at = e.at;
         match op {
-            Builtin::Function(op) => self.of_function(at, op, args),
+            Builtin::Function(op) => self.of_function(e, op, args),
             Builtin::Context(op) => self.of_context(at, op, args),
-            Builtin::Mailbox(op) => self.of_mailbox(at, op, args),
-            Builtin::System(op) => self.of_system(at, op, args),
+            Builtin::Mailbox(op) => self.of_mailbox(e, op, args),
+            Builtin::System(op) => self.of_system(e, op, args),
             Builtin::HeardOf(op) => self.of_heard(at, op, args),
             Builtin::Option(op) => self.of_option(at, op, args),
-            Builtin::Set(op) => self.of_set(at, op, args),
-            Builtin::Map(op) => of_map(at, op),
+            Builtin::Set(op) => self.of_set(e, op, args),
+            Builtin::Map(op) => self.of_map(e, op, args),
             Builtin::Integer(op) => self.of_integer(at, op, args),
             Builtin::Phase(op) => self.of_phase(at, op, args),
             Builtin::Pid(op) => self.of_pid(at, op, args),
-            Builtin::Value(op) => self.of_value(at, op, args),
+            Builtin::Value(op) => self.of_value(e, op, args),
             Builtin::Panic(op) => self.of_panic(e, op, args),
             Builtin::Word(op) => self.of_word(e, op, args),
             Builtin::New(op) => self.of_new(e, op, args),
@@ -44,7 +44,8 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    fn of_function(&mut self, at: Pos, op: FunctionOp, args: &'a [Expr]) -> Lowered<Value> {
+    fn of_function(&mut self, e: &'a Expr, op: FunctionOp, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
         let outbox = |sent, message: Option<Value>| Value::Outbox { sent, message: message.map(Box::new) };
         Ok(match op {
             FunctionOp::Broadcast => {
@@ -70,13 +71,13 @@ impl<'a> Eval<'_, 'a> {
                 outbox(self.terms().and([inside, some]), message)
             }
             FunctionOp::Implies => Value::Scalar(self.implication(&args[0], &args[1])?),
-            FunctionOp::SetNew => Value::Set(None),
-            FunctionOp::SetOf => self.set_of(at, args)?,
+            FunctionOp::SetNew | FunctionOp::MapNew => Value::Set(None),
+            FunctionOp::SetOf => self.set_of(e, args)?,
             FunctionOp::PhaseNew => {
                 let number = self.number(&args[0])?;
                 Value::Scalar(self.phase_of(number))
             }
-            FunctionOp::MapNew | FunctionOp::MapOn => return unsupported(at, op),
+            FunctionOp::MapOn => self.map_on(e, &args[0], &args[1])?,
         })
     }
 
@@ -129,8 +130,8 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    fn of_value(&mut self, at: Pos, op: ValueOp, args: &'a [Expr]) -> Lowered<Value> {
-        let receiver = self.eval(&args[0])?;
+    fn of_value(&mut self, e: &'a Expr, op: ValueOp, args: &'a [Expr]) -> Lowered<Value> {
+        let (at, receiver) = (e.at, self.eval(&args[0])?);
         match op {
             ValueOp::Min | ValueOp::Max => {
                 let other = self.eval(&args[1])?;
@@ -142,26 +143,12 @@ impl<'a> Eval<'_, 'a> {
             // Sets are the only concrete lattices.
             ValueOp::Join => match self.lattice_element(&receiver) {
                 Some(element) => self.lattice_join(element, &args[1]),
-                None => self.set_operation(at, SetOp::Union, receiver, args),
+                None => self.set_operation(e, SetOp::Union, receiver, args),
             },
             ValueOp::Leq => match self.lattice_element(&receiver) {
                 Some(element) => self.lattice_leq(element, &args[1]),
-                None => self.set_operation(at, SetOp::IsSubset, receiver, args),
+                None => self.set_operation(e, SetOp::IsSubset, receiver, args),
             },
         }
-    }
-}
-
-fn of_map(at: Pos, op: MapOp) -> Lowered<Value> {
-    match op {
-        MapOp::Len
-        | MapOp::IsEmpty
-        | MapOp::Get
-        | MapOp::Insert
-        | MapOp::Remove
-        | MapOp::Keys
-        | MapOp::Values
-        | MapOp::Merge
-        | MapOp::MaxKey => unsupported(at, op),
     }
 }

@@ -271,6 +271,7 @@ impl<'a> Assembly<'a> {
         for step in 0..self.world.steps() {
             self.halting(step)?;
         }
+        self.world.define_reserved();
         loop {
             let before = condition.hypotheses.len();
             for fact in &self.world.facts {
@@ -325,7 +326,7 @@ impl<'a> Assembly<'a> {
         let fits = state.equations(&mut self.world.terms, &[i], &first, &mut equations);
         fits.map_err(|what| Trouble { at: Pos::default(), what })?;
         let terms = &mut self.world.terms;
-        let parts: Vec<Term> = equations.into_iter().map(|(symbol, value)| terms.eq(symbol, value)).collect();
+        let parts: Vec<Term> = equations.iter().map(|equation| equation.formula(terms)).collect();
         let body = terms.and(parts);
         let formula = terms.forall(&[variable], body);
         self.world.sources.note(Source::Init, &[formula], []);

@@ -161,7 +161,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         let premise = terms.and(path);
         let body = terms.implies(premise, side);
         let formula = terms.forall(&scope, body);
-        let obligation = Obligation { what, at, formula };
+        let obligation = Obligation { what, at, formula, exact: true };
         if !is_true(&self.world.terms, formula) && !self.obligations.contains(&obligation) {
             self.obligations.push(obligation);
         }

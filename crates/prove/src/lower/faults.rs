@@ -116,7 +116,7 @@ impl World<'_> {
             let prime = "'".repeat(step);
             let name = format!("{}_forged", round.name);
             let message = self.abstracted(&round.message);
-            let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &message, of).map_err(place)?;
+            let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &message, of);
             self.ranges(&symbols, &message, &arguments);
             self.corruption.forged.insert(key, symbols);
         }

@@ -16,8 +16,11 @@
 //!
 //! Ties of `pick` and `max_by_key` belong to the adversary; `most_often` takes the smallest (docs/reasons/language.md).
 
+mod collections;
+
 use super::builtins::unsupported;
 use super::eval::{Eval, Moment, Quantifier, closure, trouble};
+use super::members::Side;
 use super::simplify::{mentions, non_empty, under};
 use super::symbols::{Declared, LATTICE, Symbols};
 use super::value::{Fit, Mailbox, Value, at_most, equal, less};
@@ -38,12 +41,6 @@ enum Choice<'a> {
     ByKey(&'a Lambda, Side),
     Ranked(Term),
     Join,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Side {
-    Smallest,
-    Largest,
 }
 
 /// A relation between values.
@@ -87,7 +84,7 @@ impl<'a> Eval<'_, 'a> {
                 let of = Declared { arguments: &[Sort::Process], role: Role::Given };
                 let sort = self.world.abstracted(&round.message);
                 let symbols = Symbols::declare(&mut self.world.terms, ("unsent", ""), &sort, of);
-                Box::new(self.fit(Pos::default(), symbols)?.at(self.terms(), &[j]))
+                Box::new(symbols.at(self.terms(), &[j]))
             }
         };
         let heard = self.world.heard(step, me.id)?;
@@ -117,12 +114,16 @@ impl<'a> Eval<'_, 'a> {
         Ok((opened, result?))
     }
 
-    pub(super) fn of_mailbox(&mut self, at: Pos, op: MailboxOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_mailbox(&mut self, e: &'a Expr, op: MailboxOp, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
         let Value::Mailbox(full) = &self.eval(&args[0])? else { return trouble(at, "expected a mailbox") };
         // Axioms hold on every path, so a message is chosen from `full`. All other operations use what is known on this path.
         let m = &Mailbox { guard: self.here(full.guard), ..full.clone() };
         let set = self.terms().comprehension(m.sender, m.guard);
-        let choose = |eval: &mut Self, choice| eval.chosen(at, op.into(), full, choice);
+        let choose = |eval: &mut Self, choice| {
+            let of_sender = if m.payload.has_collection() { eval.of_chosen_sender(at, op.into(), m, choice)? } else { None };
+            of_sender.map_or_else(|| eval.chosen(at, op.into(), full, choice), Ok)
+        };
         Ok(match op {
             MailboxOp::Len => Value::Scalar(self.terms().card(set)),
             MailboxOp::IsEmpty => {
@@ -152,7 +153,16 @@ impl<'a> Eval<'_, 'a> {
             }
             MailboxOp::Join => {
                 let elements = self.mapped(at, full, closure(&args[1])?)?;
-                self.chosen(at, op.into(), &elements, Choice::Join)?
+                if self.lattice_element(&elements.payload).is_some() {
+                    self.chosen(at, op.into(), &elements, Choice::Join)?
+                } else {
+                    let sets = Mailbox { guard: self.here(elements.guard), ..elements };
+                    self.union_of(at, &args[1].ty, &sets)?
+                }
+            }
+            MailboxOp::Merge => {
+                let maps = self.mapped(at, m, closure(&args[1])?)?;
+                self.merged_maps(e, &maps)?
             }
             MailboxOp::Min => choose(self, Choice::Min)?,
             MailboxOp::Max => choose(self, Choice::Max)?,
@@ -165,7 +175,7 @@ impl<'a> Eval<'_, 'a> {
                 let rank = self.scalar(&args[1])?;
                 choose(self, Choice::Ranked(rank))?
             }
-            MailboxOp::MeanRanked | MailboxOp::Merge => return unsupported(at, op),
+            MailboxOp::MeanRanked => return unsupported(at, op),
         })
     }
 
@@ -217,10 +227,15 @@ impl<'a> Eval<'_, 'a> {
         let variables = self.scope.clone();
         let terms = &mut self.world.terms;
         let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
-        let symbols = Symbols::like(terms, op.name(), &m.payload, Declared { arguments: &sorts, role: Role::Aggregate });
+        let is_of_sender = m.payload.has_collection();
+        let shape = if is_of_sender { &Value::Scalar(j) } else { &*m.payload };
+        let symbols = Symbols::like(terms, op.name(), shape, Declared { arguments: &sorts, role: Role::Aggregate });
         let symbols = self.fit(at, symbols)?;
         let arguments: Vec<Term> = variables.iter().map(|v| self.terms().var(*v)).collect();
-        let value = symbols.at(self.terms(), &arguments);
+        let value = match symbols.at(self.terms(), &arguments) {
+            Value::Scalar(sender) if is_of_sender => m.payload.substituted(self.terms(), &[(m.sender, sender)]),
+            copy => copy,
+        };
         // Which form says that there is a message depends on what is known; what holds of the chosen one does not.
         let there = self.some_message(&plain);
         let known = std::mem::take(&mut self.known);
@@ -323,9 +338,6 @@ impl<'a> Eval<'_, 'a> {
         let bounded = |eval: &mut Self, bound: Term| {
             let (j, below) = eval.each(m, |eval, j| {
                 let payload = eval.as_scalar(at, j.payload.clone())?;
-                if eval.world.terms.sort(payload) != LATTICE {
-                    return trouble(at, "only elements of a type parameter that is a `JoinSemilattice` are joined");
-                }
                 Ok(eval.world.at_or_below(payload, bound))
             })?;
             let body = eval.terms().implies(j.guard, below);

@@ -4,7 +4,8 @@
 //! process has `x(i) = v` and v occurs; nothing has to be added.
 
 use super::simplify::non_empty;
-use super::value::{Fit, Value};
+use super::substitute::for_some;
+use super::value::{Fit, Value, is_place};
 use super::world::World;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
@@ -12,6 +13,8 @@ use heardof_core::Sort as Data;
 /// A place in the state of process `process` that holds a value where `some` holds.
 pub(super) struct Holder {
     process: Var,
+    /// The places and keys of the collections around it.
+    keys: Vec<Var>,
     some: Term,
     held: Held,
 }
@@ -29,11 +32,11 @@ pub(super) fn holders(
     value: &Value,
     sort: &Data,
     wanted: &Data,
-    (process, some): (Var, Term),
+    (process, keys, some): (Var, &[Var], Term),
     out: &mut Vec<Holder>,
 ) -> Fit<()> {
     match (value, sort) {
-        (Value::Scalar(t), sort) if sort == wanted => out.push(Holder { process, some, held: Held::One(*t) }),
+        (Value::Scalar(t), sort) if sort == wanted => out.push(Holder { process, keys: keys.to_vec(), some, held: Held::One(*t) }),
         (Value::Unit | Value::Scalar(_), _) => {}
         (Value::Option { .. } | Value::Optional(_), Data::Option(inner)) => {
             let (there, value) = value.parts(terms).ok_or("not an option")?;
@@ -41,17 +44,17 @@ pub(super) fn holders(
             if let Some(value) = value
                 && *terms.node(some) != TermNode::Bool(false)
             {
-                holders(terms, &value, inner, wanted, (process, some), out)?;
+                holders(terms, &value, inner, wanted, (process, keys, some), out)?;
             }
         }
         (Value::Tuple(items), Data::Tuple(sorts)) => {
-            items.iter().zip(sorts).try_for_each(|(v, s)| holders(terms, v, s, wanted, (process, some), out))?;
+            items.iter().zip(sorts).try_for_each(|(v, s)| holders(terms, v, s, wanted, (process, keys, some), out))?;
         }
         (Value::Struct(_, fields), Data::Struct(_, sorts)) => {
-            fields.iter().zip(sorts).try_for_each(|((_, v), (_, s))| holders(terms, v, s, wanted, (process, some), out))?;
+            fields.iter().zip(sorts).try_for_each(|((_, v), (_, s))| holders(terms, v, s, wanted, (process, keys, some), out))?;
         }
         (Value::Set(Some(set)), Data::Set(inner)) if **inner == *wanted => {
-            out.push(Holder { process, some, held: Held::ElementsOf(*set) });
+            out.push(Holder { process, keys: keys.to_vec(), some, held: Held::ElementsOf(*set) });
         }
         // Elements of sets are scalars.
         (Value::Set(_), _) => {}
@@ -61,7 +64,25 @@ pub(super) fn holders(
                 let this = terms.eq(*tag, number);
                 let some = terms.and([some, this]);
                 let fields = fields.iter().flatten().zip(sorts);
-                fields.into_iter().try_for_each(|(v, (_, s))| holders(terms, v, s, wanted, (process, some), out))?;
+                fields.into_iter().try_for_each(|(v, (_, s))| holders(terms, v, s, wanted, (process, keys, some), out))?;
+            }
+        }
+        _ if !sort.any(&|part| part == wanted) => {}
+        (Value::Sequence(sequence), _) if let Some(inner) = sort.as_sequence() => {
+            let variable = terms.variable("k", Sort::Int);
+            let place = terms.var(variable);
+            let inside = is_place(terms, place, sequence.len);
+            let (keys, some) = ([keys, &[variable]].concat(), terms.and([some, inside]));
+            if let Some(entry) = sequence.at(terms, place) {
+                holders(terms, &entry, inner, wanted, (process, &keys, some), out)?;
+            }
+        }
+        (Value::Map(map), _) => {
+            let members = map.members(terms);
+            let (keys, some) = ([keys, &members.variables].concat(), terms.and([some, members.guard]));
+            holders(terms, &members.key, &map.sort, wanted, (process, &keys, some), out)?;
+            if let Data::Map(_, inner) = sort {
+                holders(terms, &members.payload, inner, wanted, (process, &keys, some), out)?;
             }
         }
         _ => return Err(format!("finding the {wanted} that occur in {sort} is unsupported")),
@@ -78,6 +99,7 @@ pub(super) fn occurs(terms: &mut Terms, v: Term, holders: &[Holder]) -> Term {
             Held::ElementsOf(set) => terms.member(v, set),
         };
         let body = terms.and([holder.some, same]);
+        let body = for_some(terms, &holder.keys, body);
         // A variable of its own for every case: binders are unique.
         let variable = terms.variable("h", Sort::Process);
         let h = terms.var(variable);
@@ -134,7 +156,7 @@ fn process_of(terms: &Terms, holder: &Holder, held: Term) -> Option<Term> {
     let (TermNode::App(f, own), TermNode::App(g, arguments)) = (terms.node(value), terms.node(held)) else { return None };
     // A first state may hold a function of something else, such as the coordinator of phase 0. Its other values need not occur.
     let is_of_holder = matches!(**own, [process] if *terms.node(process) == TermNode::Var(holder.process));
-    (f == g && is_of_holder).then(|| arguments[0])
+    (f == g && is_of_holder && holder.keys.is_empty()).then(|| arguments[0])
 }
 
 /// Whether every member of a set holds v, by the set's definition or by what is said of all processes.

@@ -4,13 +4,17 @@
 //! the [`World`] at the end. A symbol without a [`Meaning`] is auxiliary: only the facts about it define it.
 
 use super::sources::Sources;
-use super::symbols::Symbols;
+use super::symbols::{Length, Symbols};
 use super::world::{Helper, World};
 use crate::term::Fun;
+use heardof_core::Sort as Data;
 use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
+pub(crate) use super::reserved::Reserved;
 pub(crate) use super::sources::{Place, Source, Translated, Waiting, When};
+pub(crate) use super::symbols::field_name;
+pub(crate) use super::value::keys::parts as key_parts;
 pub(crate) use super::world::{Fact, Rotation};
 
 /// What a symbol stands for in an execution. Copies of the state and steps are counted from the first state of a condition.
@@ -39,6 +43,7 @@ pub(crate) enum Meaning {
     },
     /// The order of the lattice.
     Below,
+    Reserved(Reserved),
     /// A scalar part of a structured value.
     Part {
         of: Whole,
@@ -67,7 +72,7 @@ pub(crate) enum Whole {
 }
 
 /// A step from a value to one of its parts.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Selector {
     /// A field of a struct or tuple.
     Field(usize),
@@ -75,6 +80,10 @@ pub(crate) enum Selector {
     Content,
     /// A field of a variant. It is absent in the other variants.
     VariantField { variant: usize, field: usize },
+    /// The entry of a sequence. Its place is the next argument.
+    Place,
+    /// The payload of a map, or `()` in a set. The next arguments are the parts of a key of this sort.
+    Key(Data),
 }
 
 /// How a symbol encodes the part that it stands for.
@@ -87,6 +96,10 @@ pub(crate) enum Leaf {
     OptionalNumber,
     /// The index of the variant.
     Tag,
+    /// The length of a sequence.
+    Length,
+    /// Whether the last step of the path, which is a key, leads to something.
+    IsPresent,
 }
 
 /// Everything that the lowering knows about the formulas of a problem beyond the problem itself.
@@ -128,6 +141,7 @@ impl World<'_> {
             (self.lattice.below, Meaning::Below),
         ];
         meanings.extend(singles.into_iter().filter_map(|(fun, meaning)| Some((fun?, meaning))));
+        meanings.extend(Reserved::all().filter_map(|reserved| Some((self.terms.find(&reserved.name())?, Meaning::Reserved(reserved)))));
         for (step, chance) in self.chances.iter().enumerate() {
             meanings.extend([(chance.heard, Meaning::Heard { step }), (chance.coin, Meaning::Coin { step })]);
         }
@@ -149,7 +163,14 @@ impl World<'_> {
 /// Adds the meaning of each of the symbols, which stand for the part of `of` at `path`.
 fn describe(symbols: &Symbols, of: Whole, path: &mut Vec<Selector>, meanings: &mut BTreeMap<Fun, Meaning>) {
     let (own, inner): (Option<_>, Vec<(Selector, &Symbols)>) = match symbols {
-        Symbols::Unit | Symbols::Nothing => (None, vec![]),
+        Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) => (None, vec![]),
+        Symbols::Sequence { len: Length::Symbol(len), entry, .. } => (Some((*len, Leaf::Length)), vec![(Selector::Place, entry)]),
+        Symbols::Sequence { len: Length::Fixed(_), entry, .. } => (None, vec![(Selector::Place, entry)]),
+        Symbols::Map { sort, has, payload, .. } => {
+            let key = Selector::Key(sort.clone());
+            meanings.insert(*has, Meaning::Part { of, path: [path, std::slice::from_ref(&key)].concat(), leaf: Leaf::IsPresent });
+            (None, vec![(key, payload)])
+        }
         Symbols::Scalar(fun) | Symbols::Set(fun) => (Some((*fun, Leaf::Value)), vec![]),
         Symbols::Optional(fun) => (Some((*fun, Leaf::OptionalNumber)), vec![]),
         Symbols::Option(some, content) => (Some((*some, Leaf::IsSome)), vec![(Selector::Content, content)]),

@@ -1,11 +1,13 @@
 //! The operations of `Phase` and `Pid`, and the coordinator.
 //!
-//! Processes have no numbers in the formulas. A rotation is an arbitrary function of its arguments, and a coordinator that depends on the
+//! Rotations do not use the indices of processes (`reserved`). A rotation is an arbitrary function of its arguments, and a coordinator that depends on the
 //! numbering is an arbitrary function of the phase.
 
-use super::builtins::unsupported;
 use super::eval::{Eval, Obligation, trouble};
+use super::members::Candidates;
+use super::reserved::index;
 use super::sources::Source;
+use super::substitute::converted;
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, Place, Rotation};
 use crate::injected_bug::{Bug, injected};
@@ -40,8 +42,22 @@ impl<'a> Eval<'_, 'a> {
         let process = self.scalar(&args[0])?;
         Ok(Value::Scalar(match op {
             PidOp::Successor => self.rotated(at, op.into(), Rotation::Successor, vec![(process, Sort::Process)], &args[1])?,
-            PidOp::Index => return unsupported(at, op),
+            PidOp::Index => index(self.terms(), process),
         }))
+    }
+
+    /// `Pid::new(number)`, which must be below n.
+    pub(super) fn process_at(&mut self, at: Pos, number: &'a Expr) -> Lowered<Value> {
+        let number = self.number(number)?;
+        let terms = self.terms();
+        let variable = terms.variable("p", Sort::Process);
+        let (p, zero, n) = (terms.var(variable), terms.int(0), terms.n());
+        let (own, natural, exists) = (index(terms, p), terms.le(zero, number), terms.lt(number, n));
+        // There are n different indices below n, so each number below n is one of them.
+        let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
+        self.demand("pid", at, exists);
+        let chosen = self.choose_given(at, "pid", Candidates { variables: &[variable], guard, rank: None }, some)?;
+        Ok(Value::Scalar(chosen[0].1))
     }
 
     /// The phase with a number: the same number, of another sort.
@@ -64,6 +80,7 @@ impl<'a> Eval<'_, 'a> {
                 about
             }
         };
+        let number = converted(self.terms(), number, Sort::Int);
         self.terms().app(about, &[number])
     }
 

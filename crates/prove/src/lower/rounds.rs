@@ -13,6 +13,7 @@
 use super::eval::{Eval, Moment, Obligation};
 use super::simplify::under;
 use super::sources::Source;
+use super::symbols::Equation;
 use super::value::Value;
 use super::world::{Lowered, World};
 use crate::term::{Sort, Term, TermNode, Terms};
@@ -62,13 +63,13 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
     after.equations(terms, &[i], &new, &mut values).map_err(at)?;
     after.equations(terms, &[i], &state, &mut kept).map_err(at)?;
     let (mut changes, mut stays, mut frame) = (vec![], vec![], vec![]);
-    for (new, old) in kept {
-        let same = terms.eq(new, old);
-        match values.iter().find(|(symbol, _)| *symbol == new) {
-            Some((_, value)) if *value == old => frame.push(same),
-            // Without an equation: the value of an option that is none.
+    for old in kept {
+        let same = old.everywhere(terms);
+        match values.iter().find(|new| new.symbol == old.symbol) {
+            Some(new) if new.value == old.value => frame.push(same),
+            // Without an equation: the value of an option that is none, or the entries of an empty collection.
             found => {
-                changes.extend(found.copied());
+                changes.extend(found.cloned());
                 stays.push(same);
             }
         }
@@ -126,26 +127,27 @@ pub(super) fn nobody_blocks<'a>(world: &mut World<'a>, round: &'a Round) -> Lowe
 }
 
 /// Equations as a tree of the choices in their values.
-fn tree(terms: &mut Terms, equations: Vec<(Term, Term)>) -> Term {
+fn tree(terms: &mut Terms, equations: Vec<Equation>) -> Term {
     let (mut parts, mut rest) = (vec![], equations);
-    while let Some(c) = rest.iter().find_map(|(_, value)| choice(terms, *value)) {
-        let (with, without): (Vec<_>, Vec<_>) = rest.into_iter().partition(|(_, value)| turns_on(terms, *value, c));
+    while let Some(c) = rest.iter().find_map(|equation| choice(terms, equation)) {
+        let (with, without): (Vec<_>, Vec<_>) = rest.into_iter().partition(|equation| turns_on(terms, equation.value, c));
         rest = without;
         let mut branch = |truth: bool| {
-            let taken = with.iter().map(|(symbol, value)| (*symbol, restrict(terms, *value, c, truth))).collect();
+            let taken =
+                with.iter().map(|equation| Equation { value: restrict(terms, equation.value, c, truth), ..equation.clone() }).collect();
             tree(terms, taken)
         };
         let (yes, no) = (branch(true), branch(false));
         parts.push(terms.ite(c, yes, no));
     }
-    parts.extend(rest.into_iter().map(|(symbol, value)| terms.eq(symbol, value)));
+    parts.extend(rest.iter().map(|equation| equation.formula(terms)));
     terms.and(parts)
 }
 
-/// The condition of the outermost choice in a value.
-fn choice(terms: &Terms, value: Term) -> Option<Term> {
-    match *terms.node(value) {
-        TermNode::Ite(c, _, _) => Some(c),
+/// The condition of the outermost choice in a value, unless it depends on a place or key.
+fn choice(terms: &Terms, equation: &Equation) -> Option<Term> {
+    match *terms.node(equation.value) {
+        TermNode::Ite(c, _, _) if !equation.bound.iter().any(|variable| terms.free(c).contains(variable)) => Some(c),
         _ => None,
     }
 }

@@ -1,26 +1,31 @@
 //! The operations of `Set`.
 //!
-//! A set is a term, or `None` for the literal ∅, whose elements have no sort yet.
+//! A set of numbers or processes is a term, or `None` for the literal ∅. Sets of anything else are in `maps`.
 
-use super::builtins::unsupported;
 use super::eval::{Eval, Quantifier, closure, trouble};
-use super::symbols::scalar;
+use super::members::Side;
+use super::substitute::member;
+use super::symbols;
 use super::value::{Value, is_empty};
 use super::world::{Fact, Lowered};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms};
-use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
+use heardof_core::ir::sorts::Ty;
 use heardof_core::typed::{Builtin, ContextOp, Expr, SetOp};
 
 impl<'a> Eval<'_, 'a> {
-    pub(super) fn of_set(&mut self, at: Pos, op: SetOp, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn of_set(&mut self, e: &'a Expr, op: SetOp, args: &'a [Expr]) -> Lowered<Value> {
         let receiver = self.eval(&args[0])?;
-        self.set_operation(at, op, receiver, args)
+        self.set_operation(e, op, receiver, args)
     }
 
     /// `receiver` is the value of `args[0]`.
-    pub(super) fn set_operation(&mut self, at: Pos, op: SetOp, receiver: Value, args: &'a [Expr]) -> Lowered<Value> {
+    pub(super) fn set_operation(&mut self, e: &'a Expr, op: SetOp, receiver: Value, args: &'a [Expr]) -> Lowered<Value> {
+        let at = e.at;
+        if self.holds_records(&args[0].ty) {
+            return self.of_records(e, op, receiver, args);
+        }
         let set = self.as_set(at, receiver)?;
         Ok(match op {
             SetOp::Len => Value::Scalar(match set {
@@ -58,7 +63,8 @@ impl<'a> Eval<'_, 'a> {
             SetOp::Any => self.over_elements(at, Quantifier::Exists, set, &args[1])?,
             SetOp::All => self.over_elements(at, Quantifier::Forall, set, &args[1])?,
             SetOp::Count => self.over_elements(at, Quantifier::Count, set, &args[1])?,
-            SetOp::First | SetOp::Map => return unsupported(at, op),
+            SetOp::First => self.some_key(at, op.into(), &Value::Set(set), Some(Side::Smallest))?,
+            SetOp::Map => self.mapped_set(e, &Value::Set(set), &args[1])?,
         })
     }
 
@@ -73,23 +79,32 @@ impl<'a> Eval<'_, 'a> {
             _ if self.lattice_element(&value).is_some() => {
                 trouble(at, "set operations are unsupported on the type that instantiates a `JoinSemilattice` parameter")
             }
-            other => trouble(at, format!("expected a set, found {other:?}")),
+            other => trouble(at, other.is_not("a set")),
         }
+    }
+
+    /// The sort of the elements of a set of this type, if the set is a single term.
+    fn elements_of(&self, ty: &Ty) -> Option<Sort> {
+        symbols::element_sort(&self.key_sort(Pos::default(), ty).ok()?)
+    }
+    fn holds_records(&self, ty: &Ty) -> bool {
+        self.key_sort(Pos::default(), ty).is_ok_and(|sort| symbols::element_sort(&sort).is_none())
     }
 
     pub(super) fn contains(&mut self, set: Option<Term>, element: Term) -> Term {
         let Some(set) = set else { return self.terms().bool(false) };
-        let inside = self.terms().member(element, set);
+        let inside = member(self.terms(), element, set);
         self.here(inside)
     }
 
     /// `ctx.choose_from(set)`: a new function of the process, of which only `(∃e. e ∈ set) ⇒ choice(i) ∈ set` is known.
     pub(super) fn any_element(&mut self, at: Pos, set: &'a Expr) -> Lowered<Value> {
         let op = Builtin::from(ContextOp::ChooseFrom);
-        // A set of literals has the sort of counts, whatever its type is.
-        let Some(Data::Set(element)) = self.world.algorithm.sort(&set.ty) else { return unsupported(at, op) };
+        let Some(sort) = self.elements_of(&set.ty) else {
+            let records = self.eval(set)?;
+            return self.some_key(at, op, &records, None);
+        };
         let Some(set) = self.set(set)? else { return Ok(Value::none(self.terms())) };
-        let Some(sort) = scalar(&self.world.abstracted(&element)) else { return unsupported(at, op) };
         let scope = self.scope.clone();
         let terms = self.terms();
         let sorts: Vec<Sort> = scope.iter().map(|variable| terms.variable_sort(*variable)).collect();
@@ -107,11 +122,19 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::where_some(self.terms(), is_some, Value::Scalar(chosen)))
     }
 
-    /// `Set::of([a, b, ..])`
-    pub(super) fn set_of(&mut self, at: Pos, elements: &'a [Expr]) -> Lowered<Value> {
+    /// The value of `e`, which is `Set::of([a, b, ..])`.
+    pub(super) fn set_of(&mut self, e: &Expr, elements: &'a [Expr]) -> Lowered<Value> {
+        let Some(sort) = self.elements_of(&e.ty) else {
+            return elements.iter().try_fold(Value::Set(None), |set, element| {
+                let element = self.eval(element)?;
+                let one = self.single(e.at, &self.key_sort(e.at, &e.ty)?, &element, Value::Unit)?;
+                self.united(e.at, set, one)
+            });
+        };
         let elements = elements.iter().map(|e| self.scalar(e)).collect::<Lowered<Vec<_>>>()?;
-        let Some(first) = elements.first() else { return Ok(Value::Set(None)) };
-        let sort = self.sort_as_element(at, *first)?;
+        if elements.is_empty() {
+            return Ok(Value::Set(None));
+        }
         let terms = self.terms();
         let variable = terms.variable("e", sort);
         let e = terms.var(variable);
@@ -120,17 +143,11 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Set(Some(terms.comprehension(variable, body))))
     }
 
-    /// The sort of a term, if the logic has sets of it.
-    pub(super) fn sort_as_element(&self, at: Pos, element: Term) -> Lowered<Sort> {
-        let sort = self.world.terms.sort(element);
-        if sort.set().is_some() { Ok(sort) } else { trouble(at, format!("sets of {sort} are unsupported")) }
-    }
-
     /// Replaces the set at the place `args[0]`. `changed` gets the old set and the singleton of `args[1]`.
     fn change(&mut self, at: Pos, args: &'a [Expr], changed: fn(&mut Terms, Option<Term>, Term) -> Option<Term>) -> Lowered<Value> {
         // The place is read after the argument, which may assign to it.
         let (element, set) = (self.scalar(&args[1])?, self.set(&args[0])?);
-        let sort = self.sort_as_element(at, element)?;
+        let Some(sort) = self.elements_of(&args[0].ty) else { return trouble(at, format!("{} is unsupported", args[0].ty)) };
         let one = self.terms().singleton(element, sort);
         let set = changed(self.terms(), set, one);
         self.assign(&args[0], Value::Set(set))?;
@@ -144,7 +161,7 @@ impl<'a> Eval<'_, 'a> {
         Some(combine(terms, a, b))
     }
 
-    fn over_elements(&mut self, at: Pos, quantifier: Quantifier, set: Option<Term>, test: &'a Expr) -> Lowered<Value> {
+    pub(super) fn over_elements(&mut self, at: Pos, quantifier: Quantifier, set: Option<Term>, test: &'a Expr) -> Lowered<Value> {
         let terms = self.terms();
         let Some(set) = set else {
             return Ok(match quantifier {

@@ -46,6 +46,8 @@ pub(super) struct Obligation {
     pub(super) what: &'static str,
     pub(super) at: Pos,
     pub(super) formula: Term,
+    /// Whether Rust evaluates the operation wherever the formula demands it. If not, a counterexample shows nothing.
+    pub(super) exact: bool,
 }
 
 /// The part of the algorithm that a formula translates.

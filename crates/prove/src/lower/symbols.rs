@@ -1,10 +1,18 @@
 //! Families of symbols: a field, an input, a parameter or an aggregate of any sort is a few symbols of scalar sorts.
 //!
 //! Worked example: the field `decision: Option<V>` is `has_decision : Process → Bool` and `decision : Process → Value`; the field
-//! `ts: Option<Phase>` is `ts : Process → Time`, −1 for `None`.
+//! `ts: Option<Phase>` is `ts : Process → Time`, −1 for `None`. The field `log: Vec<Entry>` is `len_of_log : Process → Int` and
+//! `log_at_term : Process × Int → Time`; the field `votes: Map<Phase, V>` is `key_of_votes : Process × Time → Bool` and
+//! `votes_at : Process × Time → Value`.
 
-use super::value::{Fit, Value};
-use crate::term::{Fun, Role, Sort, Term, Terms};
+mod equations;
+
+pub(super) use equations::Equation;
+
+use super::reserved::Reserved;
+use super::substitute::as_terms;
+use super::value::{Fit, Map, Sequence, Value, is_place, keys};
+use crate::term::{Fun, Role, Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
 
 /// The symbols of one thing, in the shape of its sort.
@@ -20,6 +28,38 @@ pub(super) enum Symbols {
     Struct(&'static str, Vec<(&'static str, Symbols)>),
     Enum(&'static str, Fun, Vec<Vec<Symbols>>),
     Set(Fun),
+    /// The symbols of the entry have the place as a further argument.
+    Sequence {
+        len: Length,
+        place: Var,
+        entry: Box<Symbols>,
+    },
+    /// A map or a set of records. `has` and the symbols of the payload have the parts of a key as further arguments.
+    Map {
+        sort: Data,
+        variables: Vec<Var>,
+        has: Fun,
+        payload: Box<Symbols>,
+    },
+    /// A collection that has no symbols, and why.
+    Unknown(String),
+}
+
+/// The length of a `Vec` or of an array.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Length {
+    Symbol(Fun),
+    Fixed(i64),
+}
+
+/// The symbols inside of a collection, at its own variables.
+pub(super) struct Contents<'s> {
+    pub(super) symbols: &'s Symbols,
+    pub(super) variables: &'s [Var],
+    /// Those of the collection, then the variables.
+    pub(super) arguments: Vec<Term>,
+    /// That the collection has this place or key.
+    pub(super) present: Term,
 }
 
 /// Where symbols are declared: their arguments and what they are.
@@ -66,37 +106,76 @@ pub(super) fn scalar(data: &Data) -> Option<Sort> {
     })
 }
 
+/// The sort of elements, if a set of them is a single term.
+pub(super) fn element_sort(data: &Data) -> Option<Sort> {
+    scalar(data).filter(|sort| *sort != Sort::Bool)
+}
+
+/// The name of a field of the struct `of`, which is called `name`.
+pub(crate) fn field_name(name: &str, of: &Data, field: &str) -> String {
+    match name {
+        "" => field.into(),
+        _ if of.as_btree().is_some() => name.into(),
+        _ => format!("{name}_{field}"),
+    }
+}
+
+impl Length {
+    fn at(self, terms: &mut Terms, arguments: &[Term]) -> Term {
+        match self {
+            Length::Symbol(fun) => terms.app(fun, arguments),
+            Length::Fixed(len) => terms.int(len),
+        }
+    }
+}
+
+impl Declared<'_> {
+    fn symbol(self, terms: &mut Terms, name: &str, sort: Sort) -> Fun {
+        let is_reserved = Reserved::all().any(|reserved| reserved.name() == name);
+        terms.declare(&if is_reserved { format!("{name}_field") } else { name.into() }, self.arguments, sort, self.role)
+    }
+}
+
 impl Symbols {
     /// Declares what a thing of sort `data` called `name` needs. `prime` goes behind every name.
-    pub(super) fn declare(terms: &mut Terms, (name, prime): (&str, &str), data: &Data, of: Declared<'_>) -> Fit<Symbols> {
-        let mut symbol = |stem: &str, sort| terms.declare(&format!("{stem}{prime}"), of.arguments, sort, of.role);
-        if let Some(sort) = scalar(data) {
-            return Ok(Symbols::Scalar(symbol(name, sort)));
-        }
-        Ok(match data {
+    pub(super) fn declare(terms: &mut Terms, (name, prime): (&str, &str), data: &Data, of: Declared<'_>) -> Symbols {
+        let mut symbol = |stem: &str, sort| of.symbol(terms, &format!("{stem}{prime}"), sort);
+        match data {
             Data::Unit => Symbols::Unit,
+            Data::Bool | Data::Nat | Data::Word(_) | Data::Text | Data::Pid | Data::Phase => {
+                Symbols::Scalar(symbol(name, scalar(data).expect("these sorts are scalar")))
+            }
             Data::Option(inner) => match **inner {
                 Data::Nat => Symbols::Optional(symbol(name, Sort::Int)),
                 Data::Phase => Symbols::Optional(symbol(name, Sort::Time)),
                 _ => {
                     let some = symbol(&format!("has_{name}"), Sort::Bool);
-                    Symbols::Option(some, Box::new(Symbols::declare(terms, (name, prime), inner, of)?))
+                    Symbols::Option(some, Box::new(Symbols::declare(terms, (name, prime), inner, of)))
                 }
             },
-            Data::Set(element) => match scalar(element) {
-                Some(sort @ (Sort::Process | Sort::Value)) => Symbols::Set(symbol(name, sort.set().ok_or("no sets of these")?)),
-                _ => return Err(format!("sets of {element} are unsupported")),
+            Data::Set(element) => match element_sort(element).filter(|sort| *sort != LATTICE).and_then(Sort::set) {
+                Some(sort) => Symbols::Set(symbol(name, sort)),
+                None => Symbols::of_map(terms, (name, prime), (element, &Data::Unit), of),
             },
+            Data::Map(_, entry) if data.as_sequence().is_some() => {
+                let len = match data.array_len() {
+                    Some(len) => Length::Fixed(len as i64),
+                    None => Length::Symbol(symbol(&format!("len_of_{name}"), Sort::Int)),
+                };
+                let inner = Declared { arguments: &[of.arguments, &[Sort::Int]].concat(), ..of };
+                let entry = Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), entry, inner));
+                Symbols::Sequence { len, place: terms.variable("k", Sort::Int), entry }
+            }
+            Data::Map(key, payload) => Symbols::of_map(terms, (name, prime), (key, payload), of),
             Data::Tuple(sorts) => {
                 let part = |(k, sort)| Symbols::declare(terms, (&format!("{name}_{k}"), prime), sort, of);
-                Symbols::Tuple(sorts.iter().enumerate().map(part).collect::<Fit<_>>()?)
+                Symbols::Tuple(sorts.iter().enumerate().map(part).collect())
             }
             Data::Struct(type_name, fields) => {
                 let part = |(field, sort): &(&'static str, Data)| {
-                    let stem = if name.is_empty() { field.to_string() } else { format!("{name}_{field}") };
-                    Ok((*field, Symbols::declare(terms, (&stem, prime), sort, of)?))
+                    (*field, Symbols::declare(terms, (&field_name(name, data, field), prime), sort, of))
                 };
-                Symbols::Struct(type_name, fields.iter().map(part).collect::<Fit<_>>()?)
+                Symbols::Struct(type_name, fields.iter().map(part).collect())
             }
             Data::Enum(type_name, variants) => {
                 let tag = symbol(name, Sort::Int);
@@ -105,12 +184,23 @@ impl Symbols {
                     let part = |(field, sort): &(&'static str, Data)| {
                         Symbols::declare(terms, (&format!("{name}_{variant}_{field}"), prime), sort, of)
                     };
-                    families.push(fields.iter().map(part).collect::<Fit<_>>()?);
+                    families.push(fields.iter().map(part).collect());
                 }
                 Symbols::Enum(type_name, tag, families)
             }
-            _ => return Err(format!("{data} is unsupported")),
-        })
+        }
+    }
+
+    fn of_map(terms: &mut Terms, (name, prime): (&str, &str), (key, payload): (&Data, &Data), of: Declared<'_>) -> Symbols {
+        let variables = match keys::variables(terms, key) {
+            Ok(variables) => variables,
+            Err(reason) => return Symbols::Unknown(reason),
+        };
+        let arguments: Vec<Sort> = of.arguments.iter().copied().chain(variables.iter().map(|v| terms.variable_sort(*v))).collect();
+        let inner = Declared { arguments: &arguments, ..of };
+        let has = inner.symbol(terms, &format!("key_of_{name}{prime}"), Sort::Bool);
+        let payload = Box::new(Symbols::declare(terms, (&format!("{name}_at"), prime), payload, inner));
+        Symbols::Map { sort: key.clone(), variables, has, payload }
     }
 
     /// Declares symbols in the shape of `value`.
@@ -179,14 +269,44 @@ impl Symbols {
                 Value::Enum(name, tag, variants.iter().map(known).collect())
             }
             Symbols::Set(fun) => Value::Set(Some(terms.app(*fun, arguments))),
+            Symbols::Unknown(reason) => Value::Unknown(reason.clone()),
+            Symbols::Sequence { len, place, entry } => {
+                let inner = [arguments, &[terms.var(*place)]].concat();
+                Value::Sequence(Sequence::new(len.at(terms, arguments), *place, Some(entry.at(terms, &inner))))
+            }
+            Symbols::Map { sort, variables, has, payload } => {
+                let inner = [arguments, &as_terms(terms, variables)].concat();
+                Value::Map(Map::new(sort.clone(), variables.clone(), terms.app(*has, &inner), payload.at(terms, &inner)))
+            }
+        }
+    }
+
+    /// What is inside, if these are the symbols of a sequence or a map.
+    pub(super) fn contents(&self, terms: &mut Terms, arguments: &[Term]) -> Option<Contents<'_>> {
+        match self {
+            Symbols::Sequence { len, place, entry } => {
+                let (len, own) = (len.at(terms, arguments), terms.var(*place));
+                let (arguments, present) = ([arguments, &[own]].concat(), is_place(terms, own, len));
+                Some(Contents { symbols: entry, variables: std::slice::from_ref(place), arguments, present })
+            }
+            Symbols::Map { variables, has, payload, .. } => {
+                let arguments = [arguments, &as_terms(terms, variables)].concat();
+                Some(Contents { symbols: payload, variables, present: terms.app(*has, &arguments), arguments })
+            }
+            _ => None,
         }
     }
 
     /// All symbols.
     pub(super) fn leaves(&self, out: &mut Vec<Fun>) {
         match self {
-            Symbols::Unit | Symbols::Nothing => {}
+            Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) => {}
             Symbols::Scalar(fun) | Symbols::Optional(fun) | Symbols::Set(fun) => out.push(*fun),
+            Symbols::Sequence { len: Length::Fixed(_), entry, .. } => entry.leaves(out),
+            Symbols::Sequence { len: Length::Symbol(fun), entry: inner, .. } | Symbols::Map { has: fun, payload: inner, .. } => {
+                out.push(*fun);
+                inner.leaves(out);
+            }
             Symbols::Option(some, value) => {
                 out.push(*some);
                 value.leaves(out);
@@ -201,7 +321,7 @@ impl Symbols {
     }
 
     /// In which range numbers are: for each symbol what is true of it at `arguments`, where `given` holds. What stands in the place of
-    /// an absent value is in no range.
+    /// an absent value is in no range. Places, keys and elements remain as free variables.
     pub(super) fn ranges(&self, terms: &mut Terms, arguments: &[Term], given: Term, out: &mut Vec<(Fun, Term)>) {
         let mut within = |terms: &mut Terms, fun: Fun, least: i64, most: Option<i64>| {
             let (value, least) = (terms.app(fun, arguments), terms.int(least));
@@ -215,7 +335,26 @@ impl Symbols {
         };
         match self {
             Symbols::Scalar(fun) if matches!(terms.symbol(*fun).result, Sort::Int | Sort::Time) => within(terms, *fun, 0, None),
-            Symbols::Unit | Symbols::Nothing | Symbols::Scalar(_) | Symbols::Set(_) => {}
+            Symbols::Set(fun) if let Some(sort @ (Sort::Int | Sort::Time)) = terms.symbol(*fun).result.element() => {
+                let variable = terms.variable("e", sort);
+                let (element, set, zero) = (terms.var(variable), terms.app(*fun, arguments), terms.int(0));
+                let (inside, natural) = (terms.member(element, set), terms.le(zero, element));
+                let given = terms.and([given, inside]);
+                out.push((*fun, terms.implies(given, natural)));
+            }
+            Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) | Symbols::Scalar(_) | Symbols::Set(_) => {}
+            Symbols::Sequence { .. } | Symbols::Map { .. } => {
+                if let Symbols::Sequence { len: Length::Symbol(len), .. } = self {
+                    within(terms, *len, 0, None);
+                }
+                let contents = self.contents(terms, arguments).expect("a collection has contents");
+                let given = terms.and([given, contents.present]);
+                if let Symbols::Map { sort, variables, has, .. } = self {
+                    let is_key = keys::is_key(terms, sort, variables).expect("a map with symbols has keys with parts");
+                    out.push((*has, terms.implies(given, is_key)));
+                }
+                contents.symbols.ranges(terms, &contents.arguments, given, out);
+            }
             Symbols::Optional(fun) => within(terms, *fun, -1, None),
             Symbols::Option(some, value) => {
                 let some = terms.app(*some, arguments);
@@ -234,50 +373,5 @@ impl Symbols {
                 }
             }
         }
-    }
-
-    /// What it says that the symbols at `arguments` are `value`: one pair for each symbol of which something is known.
-    pub(super) fn equations(&self, terms: &mut Terms, arguments: &[Term], value: &Value, out: &mut Vec<(Term, Term)>) -> Fit<()> {
-        match (self, value) {
-            (Symbols::Unit | Symbols::Nothing, _) => {}
-            (Symbols::Scalar(fun), Value::Scalar(t))
-            | (Symbols::Optional(fun), Value::Optional(t))
-            | (Symbols::Set(fun), Value::Set(Some(t))) => {
-                out.push((terms.app(*fun, arguments), *t));
-            }
-            (Symbols::Set(fun), Value::Set(None)) => {
-                let set = terms.app(*fun, arguments);
-                let element = terms.sort(set).element().ok_or("not a set")?;
-                out.push((set, terms.empty_set(element)));
-            }
-            (Symbols::Optional(fun), Value::Option { value: None, .. }) => out.push((terms.app(*fun, arguments), terms.int(-1))),
-            (Symbols::Optional(fun), Value::Option { some, value: Some(value) }) => {
-                let Value::Scalar(t) = **value else { return Err(format!("{value:?} is not a number")) };
-                let none = terms.int(-1);
-                out.push((terms.app(*fun, arguments), terms.ite(*some, t, none)));
-            }
-            (Symbols::Option(fun, inner), Value::Option { .. } | Value::Optional(_)) => {
-                let (some, value) = value.parts(terms).ok_or("not an option")?;
-                out.push((terms.app(*fun, arguments), some));
-                if let Some(value) = value {
-                    inner.equations(terms, arguments, &value, out)?;
-                }
-            }
-            (Symbols::Tuple(items), Value::Tuple(values)) => {
-                items.iter().zip(values).try_for_each(|(s, v)| s.equations(terms, arguments, v, out))?;
-            }
-            (Symbols::Struct(_, fields), Value::Struct(_, values)) => {
-                fields.iter().zip(values).try_for_each(|((_, s), (_, v))| s.equations(terms, arguments, v, out))?;
-            }
-            (Symbols::Enum(_, tag, families), Value::Enum(_, number, variants)) => {
-                out.push((terms.app(*tag, arguments), *number));
-                for (family, values) in families.iter().zip(variants) {
-                    let Some(values) = values else { continue };
-                    family.iter().zip(values).try_for_each(|(s, v)| s.equations(terms, arguments, v, out))?;
-                }
-            }
-            _ => return Err(format!("{value:?} does not have the shape of its field")),
-        }
-        Ok(())
     }
 }

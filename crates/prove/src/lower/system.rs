@@ -9,7 +9,8 @@
 use super::eval::{Eval, Hearing, Moment, Quantifier, closure, trouble};
 use super::occurs::{Holder, occurs, pinned};
 use super::simplify::{direction, holds_of_sizes, mentions};
-use super::value::Value;
+use super::symbols::element_sort;
+use super::value::{Mailbox, Value};
 use super::world::{Fact, Lowered, Place};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
@@ -80,8 +81,8 @@ impl<'a> Eval<'_, 'a> {
         self.quantify(at, quantifier, &variables, premise, test)
     }
 
-    pub(super) fn of_system(&mut self, at: Pos, op: SystemOp, args: &'a [Expr]) -> Lowered<Value> {
-        let place = self.system(&args[0])?;
+    pub(super) fn of_system(&mut self, e: &'a Expr, op: SystemOp, args: &'a [Expr]) -> Lowered<Value> {
+        let (at, place) = (e.at, self.system(&args[0])?);
         let over_processes = |eval: &mut Self, quantifier| eval.over_processes(at, quantifier, &args[1], |eval, p| Ok(eval.follows(p)));
         Ok(match op {
             SystemOp::N => Value::Scalar(self.terms().n()),
@@ -99,7 +100,7 @@ impl<'a> Eval<'_, 'a> {
             SystemOp::Exists => over_processes(self, Quantifier::Exists)?,
             SystemOp::Count => over_processes(self, Quantifier::Count)?,
             SystemOp::Set => over_processes(self, Quantifier::Collect)?,
-            SystemOp::Image => self.image(at, closure(&args[1])?)?,
+            SystemOp::Image => self.image(e, closure(&args[1])?)?,
             SystemOp::Join => self.join(at, closure(&args[1])?)?,
             SystemOp::ExistsPhase => self.over_phases(at, Quantifier::Exists, place, closure(&args[1])?)?,
             SystemOp::ForallPhase => self.over_phases(at, Quantifier::Forall, place, closure(&args[1])?)?,
@@ -109,7 +110,8 @@ impl<'a> Eval<'_, 'a> {
         })
     }
 
-    fn image(&mut self, at: Pos, l: &'a Lambda) -> Lowered<Value> {
+    fn image(&mut self, e: &Expr, l: &'a Lambda) -> Lowered<Value> {
+        let at = e.at;
         let variable = self.variables(l, Sort::Process)[0];
         let i = self.terms().var(variable);
         self.scope.push(variable);
@@ -118,10 +120,12 @@ impl<'a> Eval<'_, 'a> {
         let result = self.apply(at, l, vec![Value::Scalar(i)]);
         self.release(mark);
         self.scope.pop();
-        let Some((some, Some(Value::Scalar(t)))) = result?.parts(self.terms()) else {
-            return trouble(at, "`image` of a closure that does not give an optional value or process");
+        let (some, Some(content)) = self.option_parts(at, &result?)? else { return Ok(Value::Set(None)) };
+        let data = self.key_sort(at, &e.ty)?;
+        let (Some(sort), &Value::Scalar(t)) = (element_sort(&data), &content) else {
+            let guard = self.terms().and([follows, some]);
+            return self.set_from(at, &data, &[variable], guard, &content);
         };
-        let sort = self.sort_as_element(at, t)?;
         let terms = self.terms();
         let element = terms.variable("v", sort);
         let v = terms.var(element);
@@ -140,7 +144,11 @@ impl<'a> Eval<'_, 'a> {
         let payload = self.apply(at, l, vec![Value::Scalar(i)]);
         self.release(mark);
         self.scope.pop();
-        self.joined_over_processes(at, variable, follows, payload?)
+        let payload = payload?;
+        if self.lattice_element(&payload).is_none() {
+            return self.union_of(at, &l.body.ty, &Mailbox { sender: variable, guard: follows, payload: Box::new(payload) });
+        }
+        self.joined_over_processes(at, variable, follows, payload)
     }
 
     fn over_phases(&mut self, at: Pos, quantifier: Quantifier, place: Place, test: &'a Lambda) -> Lowered<Value> {
@@ -211,7 +219,7 @@ impl<'a> Eval<'_, 'a> {
         let sort = self.world.abstracted(&self.world.algorithm.source.state);
         let always = self.follows(h);
         for state in [now, first] {
-            let found = super::occurs::holders(&mut self.world.terms, &state, &sort, wanted, (variable, always), &mut holders);
+            let found = super::occurs::holders(&mut self.world.terms, &state, &sort, wanted, (variable, &[], always), &mut holders);
             self.fit(Pos::default(), found)?;
         }
         Ok(holders)

@@ -4,7 +4,17 @@
 //! where `some` does not hold is never asked. An optional phase or count is one number, −1 for `None`: the order `None < Some(0)` is
 //! that of the numbers.
 
+pub(crate) mod keys;
+mod map;
+mod sequence;
+
+pub(super) use map::{Map, Members};
+pub(super) use sequence::{Sequence, is_place};
+
+use super::reserved::index;
+use super::substitute::Substitution;
 use crate::term::{Sort, Term, Terms, Var};
+use std::collections::BTreeSet;
 
 /// A value during evaluation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,8 +33,13 @@ pub(super) enum Value {
     Struct(&'static str, Vec<(&'static str, Value)>),
     /// The number of the variant, and the fields of each variant as far as they are known.
     Enum(&'static str, Term, Vec<Option<Vec<Value>>>),
-    /// A set; `None` is the empty one of yet unknown elements.
+    /// A set of numbers or processes; `None` is the literal empty set or map, of any sort.
     Set(Option<Term>),
+    Sequence(Sequence),
+    /// A map, or a set of anything but numbers and processes.
+    Map(Map),
+    /// A collection that has no formulas, and why. It can be moved and overwritten, but not read.
+    Unknown(String),
     /// Whether the receiver asked about is sent something, and what.
     Outbox {
         sent: Term,
@@ -114,29 +129,60 @@ impl Value {
         };
         field.ok_or_else(|| format!("the target of the assignment has no field {index}"))
     }
+    /// The error if something else was expected.
+    pub(super) fn is_not(&self, expected: &str) -> String {
+        if let Value::Unknown(reason) = self { reason.clone() } else { format!("expected {expected}, found {self:?}") }
+    }
+    /// The terms and the values that it consists of.
+    fn components(&self) -> (Option<Term>, Vec<&Value>) {
+        match self {
+            Value::Scalar(t) | Value::Optional(t) | Value::Progress { blocks: t } => (Some(*t), vec![]),
+            Value::Option { some: t, value } | Value::Outbox { sent: t, message: value } => {
+                (Some(*t), value.as_deref().into_iter().collect())
+            }
+            Value::Mailbox(m) => (Some(m.guard), vec![&m.payload]),
+            Value::Set(set) => (*set, vec![]),
+            Value::Sequence(sequence) => (Some(sequence.len), sequence.entry.as_deref().into_iter().collect()),
+            Value::Map(map) => (Some(map.guard), vec![&map.payload]),
+            Value::Tuple(items) => (None, items.iter().collect()),
+            Value::Struct(_, fields) => (None, fields.iter().map(|(_, value)| value).collect()),
+            Value::Enum(_, tag, variants) => (Some(*tag), variants.iter().flatten().flatten().collect()),
+            Value::Unit | Value::Unknown(_) | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => (None, vec![]),
+        }
+    }
+    /// Whether it contains a sequence, a map or a set that is not a single term.
+    pub(super) fn has_collection(&self) -> bool {
+        matches!(self, Value::Sequence(_) | Value::Map(_) | Value::Set(None) | Value::Unknown(_))
+            || self.components().1.into_iter().any(Value::has_collection)
+    }
+    /// The variables that it depends on.
+    pub(super) fn free(&self, terms: &Terms) -> BTreeSet<Var> {
+        let (term, inner) = self.components();
+        let mut free: BTreeSet<Var> = inner.into_iter().flat_map(|value| value.free(terms)).collect();
+        free.extend(term.into_iter().flat_map(|term| terms.free(term)));
+        let own = match self {
+            Value::Sequence(sequence) => std::slice::from_ref(&sequence.place),
+            Value::Map(map) => &map.variables,
+            Value::Mailbox(m) => std::slice::from_ref(&m.sender),
+            _ => &[],
+        };
+        free.retain(|variable| !own.contains(variable));
+        free
+    }
+    /// The value with terms in the place of variables that it depends on.
+    pub(super) fn substituted(&self, terms: &mut Terms, binding: &[(Var, Term)]) -> Value {
+        let mut substitution = Substitution::new(binding);
+        self.map(&mut |t| substitution.apply(terms, t))
+    }
     /// Adds the size of the value, written out, to `extent`.
     pub(super) fn measure(&self, terms: &Terms, extent: &mut ValueExtent) {
         crate::limit::step();
         extent.parts += 1;
-        let (term, inner) = match self {
-            Value::Scalar(t) | Value::Optional(t) | Value::Progress { blocks: t } => (Some(*t), None),
-            Value::Option { some: t, value } | Value::Outbox { sent: t, message: value } => (Some(*t), value.as_deref()),
-            Value::Mailbox(m) => (Some(m.guard), Some(&*m.payload)),
-            Value::Set(set) => (*set, None),
-            Value::Tuple(items) => return items.iter().for_each(|v| v.measure(terms, extent)),
-            Value::Struct(_, fields) => return fields.iter().for_each(|(_, v)| v.measure(terms, extent)),
-            Value::Enum(_, tag, variants) => {
-                variants.iter().flatten().flatten().for_each(|v| v.measure(terms, extent));
-                (Some(*tag), None)
-            }
-            Value::Unit | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => (None, None),
-        };
+        let (term, inner) = self.components();
         if let Some(term) = term.map(|term| terms.extent(term)) {
             (extent.size, extent.depth) = (extent.size.max(term.size), extent.depth.max(term.depth));
         }
-        if let Some(inner) = inner {
-            inner.measure(terms, extent);
-        }
+        inner.into_iter().for_each(|value| value.measure(terms, extent));
     }
     /// The value with every term changed.
     pub(super) fn map(&self, f: &mut dyn FnMut(Term) -> Term) -> Value {
@@ -153,10 +199,12 @@ impl Value {
                 Value::Enum(name, tag, variants.collect())
             }
             Value::Set(set) => Value::Set(set.map(f)),
+            Value::Sequence(s) => Value::Sequence(Sequence { len: f(s.len), place: s.place, entry: boxed(&s.entry, f) }),
+            Value::Map(m) => Value::Map(Map::new(m.sort.clone(), m.variables.clone(), f(m.guard), m.payload.map(f))),
             Value::Outbox { sent, message } => Value::Outbox { sent: f(*sent), message: boxed(message, f) },
             Value::Progress { blocks } => Value::Progress { blocks: f(*blocks) },
             Value::Mailbox(m) => Value::Mailbox(Mailbox { sender: m.sender, guard: f(m.guard), payload: Box::new(m.payload.map(f)) }),
-            Value::Unit | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => self.clone(),
+            Value::Unit | Value::Unknown(_) | Value::Context | Value::Faults(_) | Value::System(_) | Value::Heard(_) => self.clone(),
         }
     }
 }
@@ -199,6 +247,14 @@ pub(super) fn merge(terms: &mut Terms, c: Term, a: Value, b: Value) -> Fit<Value
             Value::Enum(name, terms.ite(c, a, b), variants)
         }
         (Value::Set(a), Value::Set(b)) => Value::Set(merge_sets(terms, c, a, b)),
+        (Value::Sequence(a), Value::Sequence(b)) => Value::Sequence(Sequence::merge(terms, c, &a, &b)?),
+        (Value::Map(a), Value::Map(b)) => Value::Map(Map::merge(terms, c, &a, &b)?),
+        (Value::Map(a), Value::Set(None)) => Value::Map(a.only_if(terms, c)),
+        (Value::Set(None), Value::Map(b)) => {
+            let not_c = terms.not(c);
+            Value::Map(b.only_if(terms, not_c))
+        }
+        (unknown @ Value::Unknown(_), _) | (_, unknown @ Value::Unknown(_)) => unknown,
         (Value::Outbox { sent: a, message: va }, Value::Outbox { sent: b, message: vb }) => {
             let message = merge_parts(terms, c, va.map(|v| *v), vb.map(|v| *v))?.map(Box::new);
             Value::Outbox { sent: either(terms, c, a, b), message }
@@ -284,6 +340,10 @@ pub(super) fn equal(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
         (Value::Set(Some(a)), Value::Set(Some(b))) => terms.eq(*a, *b),
         (Value::Set(Some(set)), Value::Set(None)) | (Value::Set(None), Value::Set(Some(set))) => is_empty(terms, *set),
         (Value::Set(None), Value::Set(None)) => terms.bool(true),
+        (Value::Sequence(a), Value::Sequence(b)) => a.equal(terms, b)?,
+        (Value::Map(a), Value::Map(b)) => a.equal(terms, b)?,
+        (Value::Map(map), Value::Set(None)) | (Value::Set(None), Value::Map(map)) => map.is_empty(terms),
+        (Value::Unknown(reason), _) | (_, Value::Unknown(reason)) => return Err(reason.clone()),
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })
 }
@@ -317,6 +377,10 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
                 terms.and([not_x, *y])
             }
             sort if sort.is_number() => terms.lt(*x, *y),
+            Sort::Process => {
+                let (x, y) = (index(terms, *x), index(terms, *y));
+                terms.lt(x, y)
+            }
             sort => return Err(format!("elements of {sort} have no order in the prover")),
         },
         (Value::Option { .. } | Value::Optional(_), Value::Option { .. } | Value::Optional(_)) => {
@@ -345,6 +409,10 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
                 }
             }
             terms.or(parts)
+        }
+        (Value::Sequence(x), Value::Sequence(y)) => x.less(terms, y)?,
+        (Value::Set(_) | Value::Map(_) | Value::Unknown(_), _) => {
+            return Err("the order of sets and maps is unsupported; compare another field, as with `max_by_key`".into());
         }
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })

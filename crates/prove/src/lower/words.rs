@@ -100,6 +100,16 @@ fn numbers(terms: &mut Terms, symbols: &Symbols, data: &Data, arguments: &[Term]
             let inside = terms.member(value, set);
             out.push(Number { about: *about, value, given: terms.and([given, inside]), word: (**word).clone() });
         }
+        _ if let Some(contents) = symbols.contents(terms, arguments) => {
+            let given = terms.and([given, contents.present]);
+            if let Symbols::Map { sort, variables, has, .. } = symbols {
+                let parts = super::value::keys::parts(sort).into_iter().flatten().zip(variables);
+                out.extend(parts.filter_map(|(part, key)| Some(Number { about: *has, value: terms.var(*key), given, word: part.word? })));
+            }
+            if let Data::Map(_, data) = data {
+                numbers(terms, contents.symbols, data, &contents.arguments, given, out);
+            }
+        }
         _ => {}
     }
 }

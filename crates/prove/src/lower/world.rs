@@ -7,10 +7,11 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
+use super::reserved::Reserved;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
 use super::symbols::{Declared, Symbols, without};
-use super::value::{Faults, Fit, Mailbox, Value};
+use super::value::{Faults, Mailbox, Value, is_true};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
@@ -108,7 +109,7 @@ pub(super) struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(super) fn new(algorithm: &'a Typed, lattices: Vec<Data>, words_matter: bool) -> Fit<World<'a>> {
+    pub(super) fn new(algorithm: &'a Typed, lattices: Vec<Data>, words_matter: bool) -> World<'a> {
         let source = &algorithm.source;
         let [state_sort, parameters_sort, input_sort] =
             [&source.state, &source.parameters, &source.input].map(|sort| without(sort, &lattices));
@@ -120,11 +121,11 @@ impl<'a> World<'a> {
         let process = [Sort::Process];
         let of_state = Declared { arguments: &process, role: Role::State };
         let given = |arguments| Declared { arguments, role: Role::Given };
-        let state = Symbols::declare(&mut terms, ("", ""), &state_sort, of_state)?;
+        let state = Symbols::declare(&mut terms, ("", ""), &state_sort, of_state);
         let stem = if matches!(parameters_sort, Data::Struct(..)) { "" } else { "parameters" };
-        let parameters = Symbols::declare(&mut terms, (stem, ""), &parameters_sort, given(&[]))?;
+        let parameters = Symbols::declare(&mut terms, (stem, ""), &parameters_sort, given(&[]));
         let stem = if matches!(input_sort, Data::Struct(..)) { "" } else { "input" };
-        let input = Symbols::declare(&mut terms, (stem, ""), &input_sort, given(&process))?;
+        let input = Symbols::declare(&mut terms, (stem, ""), &input_sort, given(&process));
         let naturals = terms.find("n").into_iter().collect();
         let mut world = World {
             algorithm,
@@ -152,7 +153,7 @@ impl<'a> World<'a> {
         world.ranges(&state, &state_sort, &process);
         world.ranges(&parameters, &parameters_sort, &[]);
         world.ranges(&input, &input_sort, &process);
-        Ok(world)
+        world
     }
 
     /// Numbers are in the range of their sort.
@@ -167,9 +168,23 @@ impl<'a> World<'a> {
             if terms.conjuncts(body).into_iter().any(|bound| is_natural(terms, bound, about)) {
                 self.naturals.insert(about);
             }
-            let formula = terms.forall(&variables, body);
+            let keys = terms.free(body).iter().filter(|variable| !variables.contains(variable));
+            let bound: Vec<Var> = variables.iter().chain(keys).copied().collect();
+            let formula = terms.forall(&bound, body);
             let formula = terms.renamed(formula);
-            self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
+            if !is_true(terms, formula) {
+                self.facts.push(Fact { about, label: Origin::Sort(&terms.symbol(about).name).to_string(), formula });
+            }
+        }
+    }
+
+    /// Adds the facts about the reserved symbols that terms have needed so far.
+    pub(super) fn define_reserved(&mut self) {
+        for reserved in Reserved::all() {
+            let name = reserved.name();
+            let Some(about) = self.terms.find(&name).filter(|about| self.facts.iter().all(|fact| fact.about != *about)) else { continue };
+            let laws = reserved.laws(&mut self.terms);
+            self.facts.extend(laws.into_iter().map(|formula| Fact { about, label: Origin::Axiom(&name).to_string(), formula }));
         }
     }
 
@@ -211,7 +226,6 @@ impl<'a> World<'a> {
             let of = Declared { arguments: &[Sort::Process], role: Role::Primed };
             let sort = self.abstracted(&self.algorithm.source.state);
             let symbols = Symbols::declare(&mut self.terms, ("", &prime), &sort, of);
-            let symbols = symbols.map_err(|what| Trouble { at: Pos::default(), what })?;
             self.ranges(&symbols, &sort, of.arguments);
             self.copies.push(symbols);
         }
@@ -253,7 +267,6 @@ impl<'a> World<'a> {
                 sort => {
                     let sort = Data::Option(Box::new(self.abstracted(sort)));
                     let symbols = Symbols::declare(&mut self.terms, ("request", &prime), &sort, of);
-                    let symbols = symbols.map_err(|what| Trouble { at: Pos::default(), what })?;
                     self.ranges(&symbols, &sort, of.arguments);
                     Some(symbols)
                 }

@@ -1,0 +1,101 @@
+//! Finds the part of a value that a symbol stands for.
+//!
+//! Worked example: `log_at_term(p, 2)` is the field `term` of the entry at place 2, which has the index 1, of the field `log` of p.
+
+use super::Obstacle;
+use crate::lower::record::{Selector, key_parts};
+use heardof_core::{Datum, Sort};
+
+/// Where a path leads.
+pub(super) enum Found<'d> {
+    Part(&'d Datum),
+    /// Only its last step leads to nothing.
+    LastAbsent,
+    Absent,
+}
+
+/// Follows a path. `keys` are the places and the parts of the keys on it.
+pub(super) fn find<'d>(value: &'d Datum, path: &[Selector], mut keys: &[i64]) -> Result<Found<'d>, Obstacle> {
+    let Some((selector, rest)) = path.split_first() else { return Ok(Found::Part(value)) };
+    let part = match (selector, value) {
+        (Selector::Field(field), Datum::Tuple(parts) | Datum::Struct(_, _, parts)) => parts.get(*field),
+        (Selector::Content, Datum::Option(content)) => content.as_deref(),
+        (Selector::VariantField { variant, field }, Datum::Variant(index, _, _, parts)) if *index as usize == *variant => parts.get(*field),
+        (Selector::Place, _) => {
+            let index = keys.split_off_first().and_then(|place| usize::try_from(*place).ok()?.checked_sub(1));
+            index.and_then(|index| value.as_sequence()?.get(index))
+        }
+        (Selector::Key(sort), _) => {
+            let wanted = keys.split_off(..width(sort)?).ok_or(Obstacle::Unsupported)?;
+            payload(value, sort, wanted)?
+        }
+        _ => None,
+    };
+    match part {
+        Some(part) => find(part, rest, keys),
+        None if rest.is_empty() => Ok(Found::LastAbsent),
+        None => Ok(Found::Absent),
+    }
+}
+
+/// The payload at the key with these parts.
+fn payload<'d>(collection: &'d Datum, sort: &Sort, wanted: &[i64]) -> Result<Option<&'d Datum>, Obstacle> {
+    let entries: Vec<(&Datum, &Datum)> = match collection {
+        Datum::Map(entries) => entries.iter().collect(),
+        Datum::Set(elements) => elements.iter().map(|element| (element, element)).collect(),
+        _ => return Err(Obstacle::Unsupported),
+    };
+    for (key, payload) in entries {
+        let mut parts = vec![];
+        encode(Some(key), sort, &mut parts)?;
+        if parts == wanted {
+            return Ok(Some(payload));
+        }
+    }
+    Ok(None)
+}
+
+fn width(sort: &Sort) -> Result<usize, Obstacle> {
+    key_parts(sort).map(|parts| parts.len()).map_err(|_| Obstacle::Unsupported)
+}
+
+/// Appends the parts of a key, or of one that is absent.
+fn encode(key: Option<&Datum>, sort: &Sort, out: &mut Vec<i64>) -> Result<(), Obstacle> {
+    match (key, sort) {
+        (None, _) => out.extend(vec![0; width(sort)?]),
+        (Some(Datum::Unit), _) => {}
+        (Some(Datum::Option(content)), Sort::Option(inner)) if matches!(**inner, Sort::Nat | Sort::Phase) => {
+            out.push(content.as_deref().map_or(Ok(-1), scalar)?);
+        }
+        (Some(Datum::Option(content)), Sort::Option(inner)) => {
+            out.push(content.is_some().into());
+            encode(content.as_deref(), inner, out)?;
+        }
+        (Some(Datum::Tuple(items)), Sort::Tuple(sorts)) => items.iter().zip(sorts).try_for_each(|(v, sort)| encode(Some(v), sort, out))?,
+        (Some(Datum::Struct(_, _, values)), Sort::Struct(_, fields)) => {
+            values.iter().zip(fields).try_for_each(|(value, (_, sort))| encode(Some(value), sort, out))?;
+        }
+        (Some(Datum::Variant(index, _, _, values)), Sort::Enum(_, variants)) => {
+            out.push((*index).into());
+            for (variant, (_, fields)) in variants.iter().enumerate() {
+                let value = |field: usize| values.get(field).filter(|_| variant == *index as usize);
+                fields.iter().enumerate().try_for_each(|(field, (_, sort))| encode(value(field), sort, out))?;
+            }
+        }
+        (Some(key), _) => out.push(scalar(key)?),
+    }
+    Ok(())
+}
+
+pub(super) fn scalar(value: &Datum) -> Result<i64, Obstacle> {
+    match value {
+        Datum::Bool(truth) => Ok((*truth).into()),
+        Datum::Nat(k) => i64::try_from(*k).map_err(|_| Obstacle::Overflow),
+        Datum::Int(k) => Ok(*k),
+        Datum::Pid(p) => Ok(p.index() as i64),
+        Datum::Phase(phase) => i64::try_from(phase.number()).map_err(|_| Obstacle::Overflow),
+        // All strings of an execution are single letters: an algorithm cannot compute others.
+        Datum::Text(text) if let [letter] = text.as_bytes() => Ok((*letter).into()),
+        _ => Err(Obstacle::Unsupported),
+    }
+}
