@@ -19,12 +19,13 @@
 //! | `plan` | lists the formulas to compare |
 //! | `sample`, `run` | draw values and execute the algorithm |
 //! | `window`, `parts` | give symbols their values in an execution |
-//! | `evaluate`, `witness` | evaluate formulas, and search for values of auxiliary symbols |
+//! | `evaluate`, `interval`, `witness` | evaluate formulas, and search for values of auxiliary symbols |
 //! | `compare` | compares one formula at one place of an execution |
 //! | `report` | the results |
 
 mod compare;
 mod evaluate;
+mod interval;
 mod parts;
 mod plan;
 mod report;
@@ -110,7 +111,7 @@ pub fn cross_check(lowering: &Lowering, machine: &dyn Machine, options: &Options
         let mut sampler = Sampler::new(options.seed, number as u64, n.min(plan.max_processes), &plan.literals);
         let run = Run::draw(&plan, machine, &mut sampler);
         report.add_run(&run);
-        let universe = Universe::of(&run);
+        let universe = Universe::of(&run, plan.has_collections);
         let mut comparer = Comparer::new(&run, &universe, &mut evaluator, options.exact.then_some(&mut sampler));
         for offset in 0..=run.states.len() {
             for (item, tally) in plan.items.iter().zip(&mut report.formulas) {

@@ -11,6 +11,7 @@
 //!
 //! A field that no formula of the condition mentions can be anything, and is not shown.
 
+mod numbered;
 mod read;
 mod replay;
 
@@ -20,6 +21,7 @@ use crate::condition::{Condition, Problem};
 use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
 use crate::limit;
+use crate::lower::record::Reserved;
 use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::prove::limits;
@@ -53,6 +55,7 @@ pub fn explain(problem: &Problem, algorithm: &Algorithm, condition: &Condition, 
 
 /// As [`explain`]. The search for the broken part of the goal ends after `timeout`, as time on an idle machine.
 pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Condition, model: &Model, timeout: Duration) -> Explanation {
+    let model = &*numbered::numbered(&problem.terms, model);
     let reader = Reader { terms: &problem.terms, model };
     let broken = match limit::within(limits(timeout, Duration::ZERO), || broken::broken(&problem.terms, model, condition.goal)) {
         Ok(Ok(Some(broken))) => Ok(broken),
@@ -64,7 +67,7 @@ pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Cond
     let invariants: Vec<Term> = condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
     let uses = Uses::new(problem, algorithm, condition, &invariants);
     Explanation {
-        constants: constants(reader),
+        constants: constants(reader, algorithm),
         table: table(reader, algorithm),
         broken,
         unmentioned: uses.unmentioned(),
@@ -73,8 +76,14 @@ pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Cond
     }
 }
 
-/// What is no function of a process.
-fn constants(reader: Reader<'_>) -> Vec<(String, String)> {
+/// Whether a symbol says nothing that the names of processes and numbers do not.
+fn is_reserved(name: &str) -> bool {
+    Reserved::all().any(|reserved| reserved.name() == name)
+}
+
+/// What is no function of a process, and no part of a field.
+fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)> {
+    let of_fields: BTreeSet<String> = algorithm.fields.iter().flat_map(|field| Reader::symbols(field.name, &field.sort)).collect();
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
     for (fun, table) in &reader.model.tables {
@@ -85,6 +94,8 @@ fn constants(reader: Reader<'_>) -> Vec<(String, String)> {
                 out.extend(value.map(|value| (wording.symbol(&symbol.name), value)));
             }
             [Sort::Process] => {}
+            [Sort::Process, ..] if of_fields.contains(symbol.name.trim_end_matches('_')) && symbol.role != Role::Aggregate => {}
+            _ if is_reserved(&symbol.name) => {}
             _ => {
                 let entries = reader.model.entries(reader.terms, *fun, table);
                 // The same everywhere.
@@ -130,7 +141,7 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let wording = Wording { primes: true, ..Wording::default() };
     for (fun, table) in &reader.model.tables {
         let symbol = reader.terms.symbol(*fun);
-        if symbol.arguments != [Sort::Process] || shown.contains(&symbol.name) {
+        if symbol.arguments != [Sort::Process] || shown.contains(&symbol.name) || is_reserved(&symbol.name) {
             continue;
         }
         let name = wording.symbol(&symbol.name);

@@ -4,17 +4,37 @@
 //! That decides the quantifiers that the lowering produces, which range over the phases so far, the values in states or messages, or the
 //! elements of a finite set. `finite::evaluate` decides more formulas, but needs complete tables and tries whole intervals.
 //!
+//! In an algorithm with collections, a variable that its quantifier bounds on both sides takes exactly that [`Interval`]. Any other also
+//! takes the small numbers up to those that it is compared with.
+//!
 //! Comparisons also suggest values for the auxiliary symbols in them, and each result records the choices that it depends on. The search
 //! in `witness` uses both.
 
 use super::Obstacle;
+use super::interval::{Interval, Sum};
 use super::plan::Plan;
 use super::window::{Reading, Window};
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::rc::Rc;
 
 /// A number that no state or message is likely to contain.
 pub(super) const UNUSED_NUMBER: i64 = 7_919;
+
+/// The most values that a variable takes from an interval.
+const MAX_INTERVAL: i64 = 300;
+/// The largest number up to which a variable without an interval takes all numbers.
+const MAX_FILLED: i64 = 24;
+
+/// The body of a quantifier, with the truth value that is searched for.
+#[derive(Clone, Copy)]
+struct Body<'b> {
+    /// The variables of the quantifier that are bound after the present one.
+    later: &'b [Var],
+    formula: Term,
+    wanted: bool,
+}
 
 /// A set of choices, by their level in the search.
 pub(super) type Choices = u128;
@@ -79,6 +99,11 @@ pub(super) struct Evaluator<'a> {
     bindings: Vec<Option<Binding>>,
     /// Outermost first.
     ranges: Vec<Range>,
+    intervals: BTreeMap<(Var, Term, bool), Rc<Interval>>,
+    /// With collections: the numbers of the window's result, which the universe lacks.
+    pub(super) of_result: Vec<i64>,
+    /// With collections: the values that variables over numbers have taken. A chosen place or key is one of them.
+    pub(super) visited: Vec<i64>,
     /// The sets of numbers; the value of one is its index.
     sets: Vec<Vec<i64>>,
     set_indices: BTreeMap<Vec<i64>, i64>,
@@ -101,6 +126,9 @@ impl<'a> Evaluator<'a> {
             memo: vec![Memo::default(); plan.terms.len()],
             bindings: vec![],
             ranges: vec![],
+            intervals: BTreeMap::new(),
+            of_result: vec![],
+            visited: vec![],
             sets: vec![],
             set_indices: BTreeMap::new(),
             choices: vec![],
@@ -121,6 +149,7 @@ impl<'a> Evaluator<'a> {
     pub(super) fn reset(&mut self, work: u64) {
         self.window_time = self.tick();
         self.work_limit = self.work + work;
+        self.visited.clear();
         self.sets.clear();
         self.set_indices.clear();
     }
@@ -232,6 +261,8 @@ impl<'a> Evaluator<'a> {
                 if x != y && self.terms.sort(*a).is_number() {
                     self.equated(window, *a, (*b, y))?;
                     self.equated(window, *b, (*a, x))?;
+                    self.equated_sum(window, (*a, x), (*b, y))?;
+                    self.equated_sum(window, (*b, y), (*a, x))?;
                 }
                 x == y
             }
@@ -242,6 +273,8 @@ impl<'a> Evaluator<'a> {
                     TermNode::Mul(k @ 1.., factor) => self.suggest(window, factor, y.div_euclid(k))?,
                     _ => self.suggest(window, *a, y)?,
                 }
+                self.compared(*a, (*b, y));
+                self.compared(*b, (*a, x));
                 x < y || x == y && matches!(node, TermNode::Le(..))
             }
             TermNode::Member(element, set) => self.contains(window, *element, *set)?,
@@ -307,17 +340,39 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Binds the variable to each of its values until the test passes; returns whether it did.
-    fn search(&mut self, window: &Window<'_>, variable: Var, mut test: impl FnMut(&mut Self, i64) -> Evaluated<bool>) -> Evaluated<bool> {
+    fn search(
+        &mut self,
+        window: &Window<'_>,
+        variable: Var,
+        body: Body<'_>,
+        mut test: impl FnMut(&mut Self, i64) -> Evaluated<bool>,
+    ) -> Evaluated<bool> {
         // Substitution can nest two binders of the same variable.
         let shadowed = self.binding(variable);
+        let sort = self.terms.variable_sort(variable);
+        let is_key = sort.is_number() && self.plan.has_collections;
         let mut bound = |this: &mut Self, value: i64| {
             this.bind(variable, value);
+            if is_key {
+                add(&mut this.visited, value);
+            }
             test(this, value)
         };
-        let sort = self.terms.variable_sort(variable);
-        let found = if sort.is_number() {
+        let outer = std::mem::take(&mut self.depends_on);
+        let interval = if is_key { self.interval(window, variable, body)? } else { None };
+        let of_interval = std::mem::replace(&mut self.depends_on, outer);
+        let found = if let Some(interval) = interval {
+            let is_long = interval.end().saturating_sub(*interval.start()) >= MAX_INTERVAL;
+            let found = self.any(interval.take(MAX_INTERVAL as usize), bound)?;
+            if is_long && !found {
+                return Err(Obstacle::TooLong.into());
+            }
+            self.depends_on |= of_interval;
+            found
+        } else if sort.is_number() {
             let known = if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
             let mut values = known.clone();
+            self.of_result.iter().for_each(|value| add(&mut values, *value));
             add(&mut values, UNUSED_NUMBER);
             let level = self.ranges.len();
             self.ranges.push(Range { variable, values });
@@ -341,17 +396,41 @@ impl<'a> Evaluator<'a> {
         Ok(found)
     }
 
+    /// The only values of a variable for which the body can have the wanted truth value, if it shows them.
+    fn interval(&mut self, window: &Window<'_>, variable: Var, body: Body<'_>) -> Evaluated<Option<RangeInclusive<i64>>> {
+        let Body { later, formula, wanted } = body;
+        let of = || Rc::new(Interval::of(self.terms, variable, later, formula, wanted));
+        let interval = Rc::clone(self.intervals.entry((variable, formula, wanted)).or_insert_with(of));
+        if interval.least.is_empty() || interval.most.is_empty() {
+            return Ok(None);
+        }
+        if self.any(interval.premises.iter(), |this, (premise, truth)| Ok(this.truth(window, *premise)? != *truth))? {
+            return Ok(Some(RangeInclusive::new(1, 0)));
+        }
+        let least = interval.least.iter().try_fold(i64::MIN, |least, sum| self.sum(window, sum).map(|value| least.max(value)))?;
+        let most = interval.most.iter().try_fold(i64::MAX, |most, sum| self.sum(window, sum).map(|value| most.min(value)))?;
+        Ok(Some(least..=most))
+    }
+
+    fn sum(&mut self, window: &Window<'_>, sum: &Sum) -> Evaluated<i64> {
+        sum.summands.iter().try_fold(sum.constant, |total, (term, factor)| {
+            Ok(self.value(window, *term)?.checked_mul(*factor).and_then(|value| total.checked_add(value)).ok_or(Obstacle::Overflow)?)
+        })
+    }
+
     /// Whether some values of the variables give the body this truth value.
     fn exists(&mut self, window: &Window<'_>, variables: &[Var], body: Term, wanted: bool) -> Evaluated<bool> {
         match variables.split_first() {
-            Some((first, rest)) => self.search(window, *first, |this, _| this.exists(window, rest, body, wanted)),
+            Some((first, later)) => {
+                self.search(window, *first, Body { later, formula: body, wanted }, |this, _| this.exists(window, later, body, wanted))
+            }
             None => Ok(self.truth(window, body)? == wanted),
         }
     }
 
     fn comprehension(&mut self, window: &Window<'_>, variable: Var, body: Term) -> Evaluated<i64> {
         let mut members = vec![];
-        self.search(window, variable, |this, value| {
+        self.search(window, variable, Body { later: &[], formula: body, wanted: true }, |this, value| {
             members.extend(this.truth(window, body)?.then_some(value));
             Ok(false)
         })?;
@@ -368,7 +447,9 @@ impl<'a> Evaluator<'a> {
     fn range_of(&self, term: Term, other: Term) -> Option<usize> {
         let TermNode::Var(variable) = self.terms.node(term) else { return None };
         let level = self.ranges.iter().rposition(|range| range.variable == *variable)?;
-        let varies = self.ranges[level..].iter().any(|range| self.terms.free(other).contains(&range.variable));
+        // An element of an image is equated with a function of an inner variable.
+        let end = if self.plan.has_collections { level + 1 } else { self.ranges.len() };
+        let varies = self.ranges[level..end].iter().any(|range| self.terms.free(other).contains(&range.variable));
         (!varies).then_some(level)
     }
 
@@ -378,6 +459,25 @@ impl<'a> Evaluator<'a> {
             add(&mut self.ranges[range].values, value);
         }
         self.suggest(window, term, value)
+    }
+
+    /// Two terms with different values were compared for equality. If the first is a sum, each summand could make up the difference.
+    fn equated_sum(&mut self, window: &Window<'_>, (sum, value): (Term, i64), (other, wanted): (Term, i64)) -> Evaluated<()> {
+        let (TermNode::Add(parts), true) = (self.terms.node(sum), self.plan.has_collections) else { return Ok(()) };
+        for part in parts {
+            let corrected = self.value(window, *part)?.saturating_add(wanted.saturating_sub(value));
+            self.equated(window, *part, (other, corrected))?;
+        }
+        Ok(())
+    }
+
+    /// `term` was compared by size with another term, which has this value.
+    fn compared(&mut self, term: Term, (other, value): (Term, i64)) {
+        let is_fixed = |level: &usize| self.ranges[*level..].iter().all(|range| !self.terms.free(other).contains(&range.variable));
+        if let Some(range) = self.range_of(term, other).filter(|level| self.plan.has_collections && is_fixed(level)) {
+            let least = if (0..=MAX_FILLED).contains(&value) { 0 } else { value.saturating_sub(1) };
+            (least..=value.saturating_add(1)).for_each(|value| add(&mut self.ranges[range].values, value));
+        }
     }
 
     /// The choice that determines `term`, which has just been evaluated, if it is an application of an auxiliary symbol.
@@ -415,7 +515,7 @@ impl<'a> Evaluator<'a> {
     }
 }
 
-fn add(values: &mut Vec<i64>, value: i64) {
+pub(super) fn add(values: &mut Vec<i64>, value: i64) {
     if !values.contains(&value) {
         values.push(value);
     }

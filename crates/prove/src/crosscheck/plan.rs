@@ -2,11 +2,12 @@
 
 use crate::condition::Condition;
 use crate::lower::Lowering;
-use crate::lower::record::{Fact, Meaning, Record, Source, Translated, Whole};
+use crate::lower::record::{Fact, Meaning, Record, Selector, Source, Translated, Whole};
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
+use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_core::typed::{Effects, Expr, Node, Typed};
+use heardof_core::typed::{Builtin, Effects, Expr, NewOp, Node, SetOp, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -50,8 +51,10 @@ pub(super) struct Plan<'a> {
     pub(super) literals: Vec<u64>,
     pub(super) max_processes: usize,
     pub(super) has_requests: bool,
-    /// Whether some rotation is over a ring whose size need not be n.
+    /// Whether some rotation is over a ring whose size need not be n, or some process is named by a number.
     pub(super) has_rings: bool,
+    /// Whether formulas may quantify over places, keys or ranges, or choose from them.
+    pub(super) has_collections: bool,
 }
 
 impl<'a> Plan<'a> {
@@ -61,6 +64,7 @@ impl<'a> Plan<'a> {
         // An algorithm that is not well typed has no formulas.
         let program = Typed::new(algorithm).ok();
         let reads_requests = |program: &Typed| program.all_functions().any(|function| function.effects().contains(Effects::REQUEST));
+        let has = |test: &dyn Fn(&Expr) -> bool| program.iter().flat_map(bodies).any(|body| body.any(test));
         let mut plan = Plan {
             algorithm,
             terms,
@@ -71,7 +75,9 @@ impl<'a> Plan<'a> {
             definitions: BTreeMap::new(),
             literals: program.as_ref().map(literals).unwrap_or_default(),
             has_requests: program.as_ref().is_some_and(reads_requests),
-            has_rings: record.meanings.values().any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. })),
+            has_rings: record.meanings.values().any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
+                || has(&|e| e.call_of(NewOp::Pid).is_some()),
+            has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
             max_processes: MAX_ITERATIONS.powf(1.0 / program.as_ref().map_or(0, nesting).max(1) as f64) as usize,
         };
         for fact in record.facts.iter().filter(|fact| !record.meanings.contains_key(&fact.about)) {
@@ -215,6 +221,17 @@ fn bodies(program: &Typed) -> impl Iterator<Item = &Expr> {
     program.all_functions().filter_map(|function| function.body.as_ref().ok())
 }
 
+fn is_collection(e: &Expr) -> bool {
+    let is_scalar = |ty: &Ty| matches!(ty, Ty::Nat | Ty::Word(_) | Ty::Text | Ty::Pid | Ty::Phase | Ty::Var(_));
+    matches!(&e.ty, Ty::Set(element) if !is_scalar(element))
+        || matches!(e.ty, Ty::Map(..))
+        || matches!(e.node, Node::Builtin(Builtin::Set(SetOp::First | SetOp::Map), _))
+}
+
+fn is_in_collection(meaning: &Meaning) -> bool {
+    matches!(meaning, Meaning::Part { path, .. } if path.iter().any(Selector::enters_collection))
+}
+
 fn literals(program: &Typed) -> Vec<u64> {
     let mut found = BTreeSet::new();
     for body in bodies(program) {
@@ -223,12 +240,13 @@ fn literals(program: &Typed) -> Vec<u64> {
     found.into_iter().collect()
 }
 
-/// How deeply closures are nested, through calls. Each level may iterate over the processes.
+/// How deeply closures and loops are nested, through calls. Each level may iterate over the processes.
 fn nesting(program: &Typed) -> usize {
     fn of(program: &Typed, e: &Expr, helpers: &mut BTreeMap<usize, usize>) -> usize {
         let inner = e.children().into_iter().map(|child| of(program, child, helpers)).max().unwrap_or(0);
         match &e.node {
             Node::Lambda(lambda) => inner + lambda.params.len(),
+            Node::For(_) => inner + 1,
             Node::Call(callee, _) => {
                 if !helpers.contains_key(&callee.index) {
                     let depth = program.function(*callee).body.as_ref().map_or(0, |body| of(program, body, helpers));

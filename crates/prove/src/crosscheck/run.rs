@@ -313,10 +313,14 @@ fn some_of(sampler: &mut Sampler<'_>, processes: &Set<Pid>, at_most: usize) -> S
     chosen.into_iter().collect()
 }
 
-/// Calls `visit` on every part of a value that has no parts.
+/// Calls `visit` on every part of a value that has no parts, and on every variant.
 pub(super) fn scalars(value: &Datum, visit: &mut dyn FnMut(&Datum)) {
     match value {
-        Datum::Tuple(parts) | Datum::Struct(_, _, parts) | Datum::Variant(_, _, _, parts) => parts.iter().for_each(|v| scalars(v, visit)),
+        Datum::Tuple(parts) | Datum::Struct(_, _, parts) => parts.iter().for_each(|v| scalars(v, visit)),
+        Datum::Variant(_, _, _, parts) => {
+            visit(value);
+            parts.iter().for_each(|v| scalars(v, visit));
+        }
         Datum::Option(content) => content.iter().for_each(|v| scalars(v, visit)),
         Datum::Set(elements) => elements.iter().for_each(|v| scalars(v, visit)),
         Datum::Map(entries) => entries.iter().flat_map(|(key, value)| [key, value]).for_each(|v| scalars(v, visit)),

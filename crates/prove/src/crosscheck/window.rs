@@ -29,7 +29,8 @@ pub(super) struct Universe {
 }
 
 impl Universe {
-    pub(super) fn of(run: &Run<'_>) -> Universe {
+    /// Keys of collections may also come from what the processes are given, be tags, or be counts that are phases.
+    pub(super) fn of(run: &Run<'_>, has_collections: bool) -> Universe {
         let last_phase = (run.first_round + run.states.len()) / run.rounds_per_phase();
         let (mut numbers, mut phases) = (BTreeSet::new(), (0..=last_phase as i64).collect::<BTreeSet<i64>>());
         for state in run.states.iter().flat_map(|system| &system.now).chain(&run.first) {
@@ -39,12 +40,35 @@ impl Universe {
                 _ => {}
             });
         }
+        if has_collections {
+            let of_steps = run.steps.iter().flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()).chain(&step.after));
+            numbers.extend(
+                numbers_in(of_steps.chain(run.states.iter().flat_map(|system| &system.now)).chain(&run.inputs).chain([&run.parameters]))
+                    .into_iter()
+                    .chain(phases)
+                    .chain(-1..=1),
+            );
+            phases = numbers.clone();
+        }
         Universe {
             numbers: numbers.into_iter().collect(),
             phases: phases.into_iter().collect(),
             elements: elements(run).unwrap_or_default(),
         }
     }
+}
+
+/// The numbers, phases and tags in some values.
+fn numbers_in<'d>(values: impl Iterator<Item = &'d Datum>) -> BTreeSet<i64> {
+    let mut numbers = BTreeSet::new();
+    for value in values {
+        scalars(value, &mut |part| match part {
+            Datum::Variant(tag, ..) => _ = numbers.insert((*tag).into()),
+            Datum::Phase(_) | Datum::Nat(_) | Datum::Int(_) | Datum::Text(_) => numbers.extend(scalar(part).ok()),
+            _ => {}
+        });
+    }
+    numbers
 }
 
 fn elements(run: &Run<'_>) -> Option<Vec<BTreeSet<Datum>>> {
@@ -100,6 +124,9 @@ impl<'a> Window<'a> {
     pub(super) fn system(&self, copy: usize) -> Result<&'a SystemData, Obstacle> {
         self.run.states.get(self.offset + copy).ok_or(Obstacle::NotReached)
     }
+    pub(super) fn numbers_of_result(&self) -> Vec<i64> {
+        numbers_in(self.result.iter().flat_map(|(_, states)| *states)).into_iter().collect()
+    }
     pub(super) fn step(&self, step: usize) -> Result<&'a Step, Obstacle> {
         self.run.steps.get(self.offset + step).ok_or(Obstacle::NotReached)
     }
@@ -139,7 +166,7 @@ impl<'a> Window<'a> {
             Whole::Forged { .. } => &arguments[2..],
         };
         let is_result = matches!((of, self.result), (Whole::State { copy }, Some((result, _))) if copy == result);
-        let in_collection = path.iter().any(|selector| matches!(selector, Selector::Place | Selector::Key(_)));
+        let in_collection = path.iter().any(Selector::enters_collection);
         match (find(self.whole(of, arguments)?, path, keys)?, of) {
             (Found::Part(_), _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(1)),
             (Found::LastAbsent, _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(0)),

@@ -9,7 +9,7 @@
 //! then as 2.
 
 use super::Obstacle;
-use super::evaluate::{Cell, Choice, Choices, Evaluator, Interrupt, UNUSED_NUMBER};
+use super::evaluate::{Cell, Choice, Choices, Evaluator, Interrupt, UNUSED_NUMBER, add};
 use super::window::Window;
 use crate::term::{Term, Var};
 
@@ -46,6 +46,7 @@ impl<'a> Evaluator<'a> {
     pub(super) fn has_witness(&mut self, window: &Window<'_>, goals: &[Goal<'_>]) -> Result<bool, Obstacle> {
         self.reset(MAX_WORK);
         self.choices.clear();
+        self.of_result = if self.plan.has_collections { window.numbers_of_result() } else { vec![] };
         let pending = goals.iter().rev().map(|goal| Pending { goal: goal.clone(), defines: None }).collect();
         Ok(matches!(self.solve(window, pending)?, Search::Found))
     }
@@ -91,6 +92,10 @@ impl<'a> Evaluator<'a> {
         self.choices.push(Choice { cell, value: 0, candidates });
         let (mut conflicts, mut next) = (0, 0);
         let result = loop {
+            let choice = &mut self.choices[level];
+            if next == choice.candidates.len() && plan.terms.symbol(choice.cell.fun).result.is_number() {
+                self.visited.iter().for_each(|value| add(&mut choice.candidates, *value));
+            }
             let Some(&value) = self.choices[level].candidates.get(next) else { break Search::Conflict(conflicts) };
             self.choices[level].value = value;
             self.choices_changed();

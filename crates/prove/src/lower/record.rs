@@ -86,6 +86,12 @@ pub(crate) enum Selector {
     Key(Data),
 }
 
+impl Selector {
+    pub(crate) fn enters_collection(&self) -> bool {
+        matches!(self, Selector::Place | Selector::Key(_))
+    }
+}
+
 /// How a symbol encodes the part that it stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Leaf {

@@ -4,8 +4,12 @@
 //! [`Datum::parse`](heardof_core::Datum::parse) reads what is written here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
+use crate::lower::record::{field_name, key_parts};
 use crate::term::{Fun, Terms};
 use heardof_core::{Pid, Sort};
+
+/// The most entries of a sequence that are written out.
+const MAX_ENTRIES: i64 = 256;
 
 /// A reader of one model.
 #[derive(Clone, Copy)]
@@ -44,7 +48,12 @@ impl Reader<'_> {
             Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => vec![name.to_string()],
             Sort::Option(inner) => std::iter::once(format!("has_{name}")).chain(Self::symbols(name, inner)).collect(),
             Sort::Tuple(sorts) => sorts.iter().enumerate().flat_map(|(k, sort)| Self::symbols(&format!("{name}_{k}"), sort)).collect(),
-            Sort::Struct(_, fields) => fields.iter().flat_map(|(field, sort)| Self::symbols(&member(name, field), sort)).collect(),
+            Sort::Struct(_, fields) => fields.iter().flat_map(|(field, of)| Self::symbols(&field_name(name, sort, field), of)).collect(),
+            Sort::Set(element) if !is_scalar(element) => vec![name.to_string(), format!("key_of_{name}")],
+            Sort::Map(_, entry) => {
+                let own = if sort.as_sequence().is_some() { format!("len_of_{name}") } else { format!("key_of_{name}") };
+                std::iter::once(own).chain(Self::symbols(&format!("{name}_at"), entry)).collect()
+            }
             Sort::Enum(_, variants) => {
                 let of = |(variant, fields): &heardof_core::datum::Variant| -> Vec<String> {
                     fields.iter().flat_map(|(field, sort)| Self::symbols(&format!("{name}_{variant}_{field}"), sort)).collect()
@@ -74,6 +83,15 @@ impl Reader<'_> {
                 let parts = sorts.iter().enumerate().map(|(k, sort)| self.text(&format!("{name}_{k}"), prime, sort, at));
                 format!("({})", parts.collect::<Vec<_>>().join(", "))
             }
+            _ if let Some(contents) = sort.as_btree() => self.text(name, prime, contents, at),
+            Sort::Map(_, entry) if sort.as_sequence().is_some() => {
+                let len = sort.array_len().map_or_else(|| number(&format!("len_of_{name}"), 0), |len| len as i64);
+                let entry = |place| self.text(&format!("{name}_at"), prime, entry, &[at, &[Element::Number(place)]].concat());
+                let more = (len > MAX_ENTRIES).then(|| "..".to_string());
+                format!("[{}]", (1..=len.min(MAX_ENTRIES)).map(entry).chain(more).collect::<Vec<_>>().join(", "))
+            }
+            Sort::Map(key, payload) => self.entries(name, prime, (key, Some(payload)), at),
+            Sort::Set(key) if !is_scalar(key) && element(name).is_none() => self.entries(name, prime, (key, None), at),
             Sort::Struct(type_name, fields) => self.fields(type_name, fields, name, prime, at),
             Sort::Enum(_, variants) => match usize::try_from(number(name, 0)).ok().and_then(|k| variants.get(k)) {
                 Some((variant, fields)) => self.fields(variant, fields, &format!("{name}_{variant}"), prime, at),
@@ -91,24 +109,72 @@ impl Reader<'_> {
         }
     }
 
-    /// A struct or a variant as Rust writes it: `Limits`, `At(3)` or `Range { from: 1, to: 2 }`.
-    fn fields(&self, of: &str, fields: &[(&'static str, Sort)], name: &str, prime: &str, at: &[Element]) -> String {
-        let is_tuple = fields.first().is_some_and(|(field, _)| *field == "0");
-        let part = |(field, sort): &(&'static str, Sort)| {
-            let text = self.text(&member(name, field), prime, sort, at);
-            if is_tuple { text } else { format!("{field}: {text}") }
+    /// A map, or a set of records. One with infinitely many keys ends with `..`.
+    fn entries(&self, name: &str, prime: &str, (key, payload): (&Sort, Option<&Sort>), at: &[Element]) -> String {
+        let table = self.symbol(&format!("key_of_{name}{prime}")).map(|fun| &self.model.tables[&fun]);
+        let present = table.into_iter().flatten().filter(|(arguments, has)| arguments.starts_with(at) && **has == Element::Bool(true));
+        let (infinite, finite): (Vec<_>, Vec<_>) = present.partition(|(arguments, _)| arguments.contains(&Element::Elsewhere));
+        let entry = |(arguments, _): (&Vec<Element>, _)| {
+            let key = key_text(key, &mut arguments[at.len()..].iter());
+            match payload {
+                Some(payload) => format!("{key}: {}", self.text(&format!("{name}_at"), prime, payload, arguments)),
+                None => key,
+            }
         };
-        let parts = fields.iter().map(part).collect::<Vec<_>>().join(", ");
-        match (fields.is_empty(), is_tuple) {
-            (true, _) => of.to_string(),
-            (_, true) => format!("{of}({parts})"),
-            _ => format!("{of} {{ {parts} }}"),
-        }
+        let more = (!infinite.is_empty()).then(|| "..".to_string());
+        format!("{{{}}}", finite.into_iter().map(entry).chain(more).collect::<Vec<_>>().join(", "))
+    }
+
+    fn fields(&self, of: &str, fields: &[(&'static str, Sort)], name: &str, prime: &str, at: &[Element]) -> String {
+        record(of, fields, &mut |field, sort| self.text(&field_name(name, &Sort::Unit, field), prime, sort, at))
     }
 }
 
-fn member(name: &str, field: &str) -> String {
-    if name.is_empty() { field.to_string() } else { format!("{name}_{field}") }
+/// Whether the formulas describe every part of a value of this sort.
+pub(super) fn has_symbols(sort: &Sort) -> bool {
+    !sort.any(&|part| matches!(part, Sort::Set(key) | Sort::Map(key, _) if part.as_sequence().is_none() && key_parts(key).is_err()))
+}
+
+/// Whether a set of these is one symbol.
+fn is_scalar(element: &Sort) -> bool {
+    matches!(element, Sort::Nat | Sort::Word(_) | Sort::Text | Sort::Pid | Sort::Phase)
+}
+
+/// A struct or a variant as Rust writes it: `Limits`, `At(3)` or `Range { from: 1, to: 2 }`.
+fn record(of: &str, fields: &[(&'static str, Sort)], text: &mut dyn FnMut(&str, &Sort) -> String) -> String {
+    let is_tuple = fields.first().is_some_and(|(field, _)| *field == "0");
+    let part = |(field, sort): &(&'static str, Sort)| if is_tuple { text(field, sort) } else { format!("{field}: {}", text(field, sort)) };
+    let parts = fields.iter().map(part).collect::<Vec<_>>().join(", ");
+    match (fields.is_empty(), is_tuple) {
+        (true, _) => of.to_string(),
+        (_, true) => format!("{of}({parts})"),
+        _ => format!("{of} {{ {parts} }}"),
+    }
+}
+
+/// The key with the next parts.
+fn key_text(sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
+    let mut next = || parts.next().unwrap_or(&Element::Number(0));
+    match sort {
+        Sort::Unit => "()".into(),
+        Sort::Bool => (*next() == Element::Number(1)).to_string(),
+        Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => match next() {
+            Element::Number(-1) => "None".into(),
+            number => format!("Some({})", scalar(inner, number)),
+        },
+        Sort::Option(inner) => {
+            let (is_some, content) = (*next() == Element::Number(1), key_text(inner, parts));
+            if is_some { format!("Some({content})") } else { "None".into() }
+        }
+        Sort::Tuple(sorts) => format!("({})", sorts.iter().map(|sort| key_text(sort, parts)).collect::<Vec<_>>().join(", ")),
+        Sort::Struct(name, fields) => record(name, fields, &mut |_, sort| key_text(sort, parts)),
+        Sort::Enum(_, variants) => {
+            let tag = next();
+            let all: Vec<String> = variants.iter().map(|(name, fields)| record(name, fields, &mut |_, of| key_text(of, parts))).collect();
+            (0..).zip(all).find(|(index, _)| *tag == Element::Number(*index)).map_or("?".into(), |(_, text)| text)
+        }
+        _ => scalar(sort, next()),
+    }
 }
 
 fn scalar(sort: &Sort, element: &Element) -> String {

@@ -1,14 +1,16 @@
-//! The program takes the step that a counterexample shows: the states before, the heard-of sets and the coins are given to the compiled
+//! The program takes the step that a counterexample shows: the states before, the heard-of sets, coins and requests are given to the compiled
 //! `send` and `update`, and the states after are compared. Ties may be resolved in any way.
 //!
 //! If the prover and the program agree on the step, the counterexample applies to the program and not only to its translation.
 
-use super::read::Reader;
+use super::numbered::numbered;
+use super::read::{Reader, has_symbols};
 use crate::condition::{Condition, Problem};
 use crate::finite::{Element, Model};
 use crate::limit;
 use crate::lower::requests;
 use crate::prove::limits;
+use crate::term::Role;
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::typed::Typed;
@@ -48,13 +50,12 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
     if algorithm.rounds[k + 1..].iter().any(|r| r.name == *round) {
         return Replay::Not(format!("{round} occurs more than once in the phase"));
     }
-    match Typed::new(algorithm) {
-        Ok(typed) if requests(&typed) => return Replay::Not("requests are not replayed".into()),
-        Ok(_) => {}
+    let has_requests = match Typed::new(algorithm) {
+        Ok(typed) => requests(&typed),
         Err(error) => return Replay::Not(error.to_string()),
-    }
-    let reader = Reader { terms: &problem.terms, model };
-    let replayed = limit::within(limits(timeout, Duration::ZERO), || Step { reader, machine, k }.replay());
+    };
+    let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
+    let replayed = limit::within(limits(timeout, Duration::ZERO), || Step { reader, machine, k, has_requests }.replay());
     replayed.unwrap_or_else(|exceeded| Err(exceeded.to_string())).unwrap_or_else(Replay::Not)
 }
 
@@ -63,6 +64,7 @@ struct Step<'a> {
     machine: &'a dyn Machine,
     /// The round's place in the phase.
     k: usize,
+    has_requests: bool,
 }
 
 impl Step<'_> {
@@ -76,10 +78,11 @@ impl Step<'_> {
             Some(Element::Member(p)) => Pid::new(*p as usize),
             _ => self.machine.coordinator(Phase::new(phase), n, &parameters).map_err(|e| e.to_string())?,
         };
+        let requests: Vec<Option<Datum>> = Pid::all(n).map(|p| self.request(p)).collect::<Result<_, _>>()?;
         let moment = |id: Pid| {
             let coin = self.reader.element("coin", &[at(id)]) == Some(&Element::Bool(true));
             let (phase, drew) = (Phase::new(phase), Cell::new(false));
-            Moment { id, n, round, phase, coordinator, parameters: &parameters, coin, request: None, drew }
+            Moment { id, n, round, phase, coordinator, parameters: &parameters, coin, request: requests[id.index()].as_ref(), drew }
         };
         let before: Vec<Datum> = Pid::all(n).map(|p| self.state(p)).collect::<Result<_, _>>()?;
         for p in Pid::all(n) {
@@ -89,7 +92,7 @@ impl Step<'_> {
             let state = &before[p.index()];
             let stuck = |e| format!("{p} is stuck: {e}");
             if self.machine.halted(state).map_err(stuck)? {
-                if self.differs(p, state).is_some() {
+                if self.differs(p, state)?.is_some() {
                     return Ok(Replay::Different(format!("{p} has halted")));
                 }
                 continue;
@@ -109,7 +112,7 @@ impl Step<'_> {
                 let tape = Tape::new(taken);
                 let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
                 let after = self.machine.update(self.k, state, &mailbox.with_ties(tape.clone()), &moment(p)).map_err(stuck)?;
-                last = self.differs(p, &after);
+                last = self.differs(p, &after)?;
                 tried += 1;
                 if last.is_none() {
                     break;
@@ -139,6 +142,22 @@ impl Step<'_> {
         let sort = &self.machine.algorithm().state;
         parsed(&self.reader.text("", "", sort, &[at(p)]), sort)
     }
+    fn request(&self, p: Pid) -> Result<Option<Datum>, String> {
+        if !self.has_requests {
+            return Ok(None);
+        }
+        let (algorithm, terms) = (self.machine.algorithm(), self.reader.terms);
+        let sort = Sort::Option(Box::new(algorithm.request.clone()));
+        let is_other =
+            |name: &String| terms.find(name).map(|fun| terms.symbol(fun)).is_some_and(|s| s.role != Role::Given || s.arguments.is_empty());
+        if let Some(name) = Reader::symbols("request", &sort).into_iter().find(is_other) {
+            return Err(format!("a field and a part of the request are both called `{name}`"));
+        }
+        Ok(match parsed(&self.reader.text("request", "", &sort, &[at(p)]), &sort)? {
+            Datum::Option(request) => request.as_deref().cloned(),
+            _ => None,
+        })
+    }
     fn hears(&self, p: Pid, q: Pid) -> bool {
         matches!(self.reader.element("HO", &[at(p)]), Some(Element::Set(set)) if set.contains(&at(q)))
     }
@@ -152,14 +171,17 @@ impl Step<'_> {
     }
     /// The first field in which a state is not what the model says of the state after the round. Of a field that is not mentioned
     /// there, it says nothing.
-    fn differs(&self, p: Pid, after: &Datum) -> Option<String> {
-        self.machine.algorithm().fields.iter().find_map(|field| {
-            let mut symbols = Reader::symbols(field.name, &field.sort).into_iter();
-            symbols.find(|name| self.reader.symbol(&format!("{name}_")).is_some())?;
+    fn differs(&self, p: Pid, after: &Datum) -> Result<Option<String>, String> {
+        for field in self.machine.algorithm().fields.iter().filter(|field| has_symbols(&field.sort)) {
+            let is_mentioned =
+                Reader::symbols(field.name, &field.sort).iter().any(|name| self.reader.symbol(&format!("{name}_")).is_some());
+            let Some(found) = after.field(field.name).filter(|_| is_mentioned) else { continue };
             let said = self.reader.text(field.name, "_", &field.sort, &[at(p)]);
-            let found = after.field(field.name)?;
-            (Datum::parse(&said, &field.sort).as_ref() != Ok(found)).then(|| format!("{p} has {}: {found}, not {said}", field.name))
-        })
+            if parsed(&said, &field.sort)? != *found {
+                return Ok(Some(format!("{p} has {}: {found}, not {said}", field.name)));
+            }
+        }
+        Ok(None)
     }
 }
 
