@@ -1,5 +1,6 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
+use crate::spec::Source;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -9,6 +10,17 @@ pub struct Declarations {
     pub(crate) generic_fields: BTreeMap<String, BTreeMap<String, String>>,
     /// The types and the operations that they define themselves.
     own_operations: BTreeSet<(String, String)>,
+    /// The methods and the `default` of each type, by the names of the type and of the function.
+    pub(crate) members: BTreeMap<(String, String), Vec<Member>>,
+}
+
+/// The text of a method or of `default`.
+#[derive(Clone, Debug)]
+pub(crate) enum Member {
+    /// It is asked for only if the algorithm may call it.
+    Compiled(fn() -> Option<Source>),
+    /// The helpers that it needs, then its own text. Nothing if the tools cannot read it.
+    Read(Vec<String>),
 }
 
 impl Declarations {
@@ -20,6 +32,18 @@ impl Declarations {
     /// Records that a type has an inherent method of this name, or for `*` that it implements `Deref`.
     pub fn own_operation(&mut self, of: &str, operation: &str) {
         self.own_operations.insert((of.to_string(), operation.to_string()));
+    }
+
+    /// Records a method or the `default` of a compiled type. `source` gives `None` if the tools cannot read it.
+    #[doc(hidden)]
+    pub fn compiled_member(&mut self, of: &str, name: &str, source: fn() -> Option<Source>) {
+        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Compiled(source));
+    }
+
+    /// Records a method or the `default` of a type that was read: the texts of the helpers that it needs, then its own.
+    #[doc(hidden)]
+    pub fn read_member(&mut self, of: &str, name: &str, texts: Vec<String>) {
+        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Read(texts));
     }
 
     pub(crate) fn defines(&self, of: &str, operation: &str) -> bool {

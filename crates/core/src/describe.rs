@@ -1,18 +1,22 @@
 //! From registered texts to one [`Algorithm`].
 
+mod imported;
+mod members;
 mod names;
+mod pool;
 mod references;
 
 use crate::datum::Sort;
 use crate::declarations::Declarations;
 use crate::ir::sorts::SortError;
-use crate::ir::text::{TextError, parse_functions};
-use crate::ir::{self, Algorithm, ExprNode, Function, Pos, SpecText};
+use crate::ir::text::TextError;
+use crate::ir::{self, Algorithm, Function, Pos, SpecText};
 use crate::process::{Process, Round, Rounds, short_name};
 use crate::spec::{Spec, Specified};
 use crate::value::Value;
+use pool::TextReader;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 
 pub use crate::spec::Source;
@@ -336,7 +340,7 @@ pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
 #[doc(hidden)]
 pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Algorithm, DescribeError> {
     let type_name = texts.type_name;
-    let mut reader = TextReader { of: type_name.clone(), functions: vec![], seen: BTreeSet::new() };
+    let mut reader = TextReader::new(type_name.clone());
     let mut process = reader.read(&texts.process)?;
     let mut take = |name: &str| process.iter().position(|f| f.name == name).map(|k| process.remove(k));
     let init = take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
@@ -357,7 +361,6 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
         let function = function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
         specs.push(SpecText { name, kind, speaks, problem, doc, function }.marked());
     }
-    no_cycles(&reader.functions)?;
     let mut algorithm = Algorithm {
         name: snake_case(&type_name),
         type_name,
@@ -374,119 +377,29 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
         coordinator,
         faults,
         rounds,
-        functions: reader.functions,
+        functions: vec![],
         specs,
         problems: texts.problems,
     };
+    let offered = members::add(&mut algorithm, reader, declarations)?;
+    resolved(algorithm, &offered, declarations)
+}
+
+/// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if they are called.
+fn resolved(mut algorithm: Algorithm, offered: &[String], declarations: &Declarations) -> Result<Algorithm, DescribeError> {
+    let hidden = members::take_hidden(&mut algorithm);
+    pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(&algorithm)?;
-    references::check(&algorithm)?;
+    imported::qualify(&mut algorithm)?;
+    members::keep_called(&mut algorithm, offered)?;
+    let resolution = ir::sorts::resolve(&algorithm).map_err(DescribeError::Sort)?;
+    pool::no_cycles(&algorithm.functions, &|e| members::called(&resolution, e))?;
+    members::check(&algorithm, &resolution, &hidden)?;
+    references::check(&algorithm, &resolution)?;
     ir::sorts::infer_lowered(&mut algorithm, declarations).map_err(DescribeError::Sort)?;
     // Every tool starts from the typed program, so its limits are errors of the source.
     ir::typed::Typed::new(&algorithm).map_err(DescribeError::Sort)?;
     Ok(algorithm)
-}
-
-/// How many helpers and methods an algorithm may have.
-const MAX_FUNCTIONS: usize = 2000;
-/// How long a chain of calls among them may be. The tools follow calls by recursion.
-const MAX_CALL_DEPTH: usize = 64;
-
-struct TextReader {
-    of: String,
-    functions: Vec<Function>,
-    seen: BTreeSet<Cow<'static, str>>,
-}
-
-impl TextReader {
-    /// The functions of `source`; its helpers go to the common pool, each once.
-    fn read(&mut self, source: &Passage) -> Result<Vec<Function>, DescribeError> {
-        for helper in &source.helpers {
-            if self.seen.insert(helper.clone()) {
-                let functions = self.parse(helper)?;
-                self.add(functions)?;
-            }
-        }
-        self.parse(&source.text)
-    }
-
-    fn parse(&self, text: &str) -> Result<Vec<Function>, DescribeError> {
-        parse_functions(text).map_err(|error| DescribeError::Text { of: self.of.clone(), error })
-    }
-
-    /// Puts functions into the common pool, each once. A call names a function and nothing else, so one name has one meaning.
-    fn add(&mut self, functions: Vec<Function>) -> Result<(), DescribeError> {
-        for f in functions {
-            match self.functions.iter().find(|known| known.name == f.name) {
-                None if self.functions.len() == MAX_FUNCTIONS => {
-                    return Err(names::error(&f, format!("the algorithm has more than {MAX_FUNCTIONS} helpers; merge some of them")));
-                }
-                None => self.functions.push(f),
-                Some(known) if anywhere(known) == anywhere(&f) => {}
-                Some(known) => return Err(DescribeError::Ambiguous { function: f.name.clone(), first: place(known), second: place(&f) }),
-            }
-        }
-        Ok(())
-    }
-}
-
-/// Where the body of a function begins.
-fn place(f: &Function) -> Pos {
-    f.body.as_ref().map_or(Pos::default(), |body| body.at)
-}
-
-/// The function without the places of its parts.
-fn anywhere(f: &Function) -> Function {
-    let mut f = f.clone();
-    if let Ok(body) = &mut f.body {
-        body.walk_mut(&mut |e| e.at = Pos::default());
-    }
-    f
-}
-
-/// The functions of the pool that `f` calls, as functions or as methods.
-fn callees<'a>(f: &Function, pool: &'a [Function]) -> Vec<&'a Function> {
-    let mut names = BTreeSet::new();
-    if let Ok(body) = &f.body {
-        body.walk(&mut |e| {
-            if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node {
-                names.insert(name.clone());
-            }
-        });
-    }
-    pool.iter().filter(|g| names.contains(&g.name)).collect()
-}
-
-/// Refuses recursion: the interpreter would not return, and the logic has no meaning for it. The attributes see one item at a time and
-/// so only the recursion within it.
-fn no_cycles(pool: &[Function]) -> Result<(), DescribeError> {
-    /// The length of the longest chain of calls from `f`, which the functions of `path` lead to. `done` has the lengths known so far.
-    fn follow<'a>(
-        f: &'a Function,
-        path: &mut Vec<&'a Function>,
-        pool: &'a [Function],
-        done: &mut BTreeMap<&'a str, usize>,
-    ) -> Result<usize, DescribeError> {
-        if let Some(start) = path.iter().position(|caller| caller.name == f.name) {
-            return Err(DescribeError::Cycle { functions: path[start..].iter().map(|f| f.name.clone()).collect(), at: place(f) });
-        }
-        let known = done.get(f.name.as_str()).copied();
-        if path.len() + known.unwrap_or(1) > MAX_CALL_DEPTH {
-            return Err(names::error(f, format!("calls of helpers are nested more than {MAX_CALL_DEPTH} deep; merge some of them")));
-        }
-        if let Some(length) = known {
-            return Ok(length);
-        }
-        path.push(f);
-        let mut length = 1;
-        for callee in callees(f, pool) {
-            length = length.max(1 + follow(callee, path, pool, done)?);
-        }
-        path.pop();
-        done.insert(&f.name, length);
-        Ok(length)
-    }
-    let mut done = BTreeMap::new();
-    pool.iter().try_for_each(|f| follow(f, &mut vec![], pool, &mut done).map(|_| ()))
 }
 
 fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, DescribeError> {
@@ -501,52 +414,4 @@ fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, Descr
         ready: take("ready"),
         doc: round.doc,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn pool(texts: &[&'static str]) -> Result<Vec<String>, DescribeError> {
-        let mut reader = TextReader { of: "A".into(), functions: vec![], seen: BTreeSet::new() };
-        for text in texts {
-            let functions = reader.read(&Source { text, helpers: vec![] }.into())?;
-            reader.add(functions)?;
-        }
-        no_cycles(&reader.functions)?;
-        Ok(reader.functions.into_iter().map(|f| f.name).collect())
-    }
-
-    fn at(line: u32, column: u32) -> Pos {
-        Pos { line, column }
-    }
-
-    #[test]
-    fn one_name_has_one_text() {
-        let half = "(fn half (n) (op@3:5 / n 2))";
-        assert_eq!(pool(&[half, "(fn half (n) (op@9:1 / n 2))", "(fn third (n) (op / n 3))"]), Ok(vec!["half".into(), "third".into()]));
-        let error = pool(&[half, "(fn half (n) (op@9:1 / n 3))"]).unwrap_err();
-        assert_eq!(error, DescribeError::Ambiguous { function: "half".into(), first: at(3, 5), second: at(9, 1) });
-        let shown = "two functions are called `half`, line 3, column 5 and line 9, column 1: give one of them another name";
-        assert_eq!(error.to_string(), shown);
-        assert!(pool(&[half, "(native half (n) \"a table\")"]).is_err());
-    }
-
-    #[test]
-    fn helpers_do_not_recur() {
-        let twice = ["(fn a (n) (op + (call b n) (call c n)))", "(fn b (n) (call c n))", "(fn c (n) n)"];
-        assert!(pool(&twice).is_ok(), "a helper that is reached by two ways is no cycle");
-        let table: [(&[&'static str], &[&str], Pos); 4] = [
-            (&["(fn a (n) (call@2:1 a n))"], &["a"], at(2, 1)),
-            (&["(fn a (n) (call@2:1 b n))", "(fn b (n) (not@5:1 (call a n)))"], &["a", "b"], at(2, 1)),
-            (&["(fn first (n) (call@1:1 a n))", "(fn a (n) (call@2:1 b n))", "(fn b (n) (call@3:1 a n))"], &["a", "b"], at(2, 1)),
-            (&["(fn own (self) (method@4:2 other self))", "(fn other (self) (method own self))"], &["own", "other"], at(4, 2)),
-        ];
-        for (texts, functions, at) in table {
-            let functions = functions.iter().map(|f| f.to_string()).collect();
-            assert_eq!(pool(texts), Err(DescribeError::Cycle { functions, at }), "{texts:?}");
-        }
-        let error = pool(table[1].0).unwrap_err();
-        assert!(error.to_string().starts_with("recursion, line 2, column 1: `a` calls `b` calls `a`; write"), "{error}");
-    }
 }

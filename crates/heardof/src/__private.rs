@@ -1,5 +1,7 @@
 //! What the attributes and derives write paths to. Not for use by hand; it changes without notice.
 
+mod probes;
+
 use heardof_core::{Round, RoundVisitor, Rounds};
 use std::any::{Any, TypeId};
 use std::fmt::Debug;
@@ -14,6 +16,14 @@ pub use heardof_core::spec::{IntoSpec, Spec, Specified};
 pub use heardof_core::value::{DecodeError, Value};
 pub use heardof_core::{Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
 pub use heardof_macros::native;
+pub use probes::*;
+
+/// The macros of the subset.
+pub mod macros {
+    pub use std::{
+        assert, assert_eq, assert_ne, debug_assert, debug_assert_eq, debug_assert_ne, matches, panic, todo, unimplemented, unreachable, vec,
+    };
+}
 
 /// The specification functions of the listed problems, then those of their supertraits that are not listed, then an algorithm's own.
 /// `describe` refuses an algorithm that has any of the second kind.
@@ -59,7 +69,7 @@ pub fn same<F>(_ours: F, _written: F) {}
 /// not once for each trait. (`Value` is a bound of the `impl` and not of the trait: then the reports are equal, and shown once.)
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a value of the language",
-    note = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Set and Map"
+    note = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
 )]
 pub trait Part: Sized {
     /// `Clone`

@@ -16,6 +16,7 @@
 
 pub mod data;
 pub mod derive;
+mod members;
 mod names;
 pub mod native;
 pub mod problem;
@@ -28,8 +29,10 @@ pub mod state;
 use heardof_syntax::Errors;
 use heardof_syntax::items::Read;
 use heardof_syntax::lower::Lowered;
+use heardof_syntax::lower::types::{UNRESOLVED, needs_exact_types};
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
+use std::collections::BTreeSet;
 use syn::{Item, Path, PathArguments};
 
 /// Reads the item of an attribute and writes what stands beside it, with the errors. Tokens that are no item, and an item on which the
@@ -69,11 +72,34 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
         let span = path.segments.last().map_or_else(Span::call_site, |s| s.ident.span());
         quote_spanned!(span=> #path as fn() -> ::heardof::__private::Source)
     });
+    let text = with_aliases(&text, &functions);
     let source = quote!(::heardof::__private::Source { text: #text, helpers: ::heardof::__private::std::vec![#(#helpers),*] });
     let mut builtins: Vec<&(Path, String)> = functions.iter().flat_map(|f| &f.builtins).collect();
     builtins.dedup();
     let checks: Vec<TokenStream> = builtins.into_iter().filter_map(|(path, name)| names::is_ours(path, name)).collect();
     if checks.is_empty() { source } else { quote!({ #(#checks)* #source }) }
+}
+
+/// The expression for `text`, in which rustc supplies what the plain names of types stand for.
+fn with_aliases(text: &str, functions: &[&Lowered]) -> TokenStream {
+    const OF_LANGUAGE: [&str; 6] = ["Context", "Faults", "Phase", "Pid", "Progress", "String"];
+    let texts = functions.iter().map(|f| &f.text).filter(|text| text.starts_with("(fn "));
+    let words = texts.flat_map(|text| text.split(['"', '(', ')', '<', '>', ',', ' ']));
+    let names: BTreeSet<&str> = words.filter_map(|word| word.strip_suffix(UNRESOLVED)).filter(|name| !OF_LANGUAGE.contains(name)).collect();
+    let probe = |name: &str| {
+        let ty = syn::parse_str::<syn::Ident>(name).ok()?;
+        Some(quote!((#name, ::heardof::__private::Probe::<#ty>::sort())))
+    };
+    let probes: Vec<TokenStream> = names.into_iter().filter_map(probe).collect();
+    if probes.is_empty() {
+        return quote!(#text);
+    }
+    let is_exact = functions.iter().any(|f| needs_exact_types(&f.text));
+    quote!({
+        #[allow(unused_imports)]
+        use ::heardof::__private::Unknown as _;
+        ::heardof::__private::with_aliases(#text, #is_exact, &[#(#probes),*])
+    })
 }
 
 /// `a::Consensus` → `a::__HeardofProblemConsensus`

@@ -6,7 +6,7 @@
 //! | [`macro@round`] | `impl Round<P> for R` | the text of `send`, `update`, `ready` |
 //! | [`macro@spec`] | `impl P` | the specification, native and as text |
 //! | [`macro@problem`] | `trait Problem: Process` | a specification that many algorithms take over |
-//! | [`macro@pure`] | `fn`, `impl Problem for P` | the text of helpers and methods |
+//! | [`macro@pure`] | `fn`, `const`, `impl T`, `impl Default for T`, `impl Problem for P` | the text of helpers and methods |
 //! | [`macro@native`] | any of these | takes it out of the subset, with a reason |
 //! | [`derive@State`], [`derive@Data`] | types | everything the tools need of a value |
 //!
@@ -78,7 +78,10 @@ pub fn problem(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::problem::expand(args.into(), item.into()).into()
 }
 
-/// On a free function: a helper that rounds and specifications may call. On `impl Problem for P`: the methods that the problem asks for.
+/// On a function, a constant, `impl T` or `impl Default for T`: helpers that rounds and specifications may call. On `impl Problem for P`:
+/// the methods that the problem asks for. On `use std::cmp::{max, min};`: makes these two known.
+///
+/// All methods of a type are in one block.
 ///
 /// A helper is inlined in logic, so it must not call itself. Call it where its module is in scope by glob, or as `module::helper(..)`:
 /// its text is known to a hidden function beside it.
@@ -97,7 +100,7 @@ pub fn native(args: TokenStream, item: TokenStream) -> TokenStream {
 /// A message, input, parameter or field: `Value`, `Clone`, `PartialEq`, `Eq`, `Hash`, `Debug`, `PartialOrd`, `Ord`, where the type
 /// parameters have them; ordered by declaration, then field by field. On structs and enums of up to 256 variants.
 ///
-/// Do not derive any of these yourself: `rustc` reports two implementations. `#[derive(Data, Copy)]` is fine.
+/// Do not derive any of these yourself: `rustc` reports two implementations. `#[derive(Data, Copy, Default)]` is fine.
 #[proc_macro_derive(Data)]
 pub fn data(item: TokenStream) -> TokenStream {
     expand::data::expand(item.into()).into()

@@ -1,7 +1,9 @@
-//! Resolves the types that `heardof-syntax` ascribes to expressions, as far as they decide the type of an integer.
+//! Resolves the types that `heardof-syntax` ascribes to expressions, as far as they decide the type of an integer, of
+//! `collect()` or of `Default::default()`.
 //!
 //! Worked example: with `type Entry = (u8, Phase);`, `(ascribe "Entry?" e)` becomes `(ascribe "(u8, _)" e)`.
 
+use crate::imported;
 use crate::items::Content;
 use crate::names::name_of;
 use crate::paths::last_name;
@@ -9,7 +11,8 @@ use crate::types::{Scope, arguments};
 use crate::world::{Found, MAX_NESTING, MAX_PARTS, Space, World};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::types::{
-    ANY, CLOSURE_PARAMETER, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED, tuple_of, unsupported_number,
+    ANY, CLOSURE_PARAMETER, COLLECTIONS, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED, needs_exact_types, tuple_of,
+    unsupported_number,
 };
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
@@ -25,13 +28,14 @@ enum Fault {
     Endless(String),
 }
 
-/// The text of a function of this module with resolved ascriptions.
+/// The text of a function of this module with resolved ascriptions and imports.
 pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String {
     if !function.text.starts_with("(fn ") {
         return function.text.clone();
     }
     // Types have no quotes, and are the only strings in a text. Every other one of these pieces is a type.
     let mut pieces: Vec<String> = function.text.split('"').map(str::to_string).collect();
+    let spells_all = needs_exact_types(&function.text);
     for k in (1..pieces.len()).step_by(2) {
         let is_ascribed = pieces[k - 1].rsplit_once('(').is_some_and(|(_, list)| list.starts_with("ascribe") && !list.contains(')'));
         let is_typed_parameter = pieces.get(k + 1).is_some_and(|next| next.starts_with(')'));
@@ -39,12 +43,12 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
         if is_ascribed
             && !is_typed_parameter
             && let Ok(ty) = syn::parse_str::<Type>(&pieces[k].replace(UNRESOLVED, ""))
-            && let Ok(text) = (Expansion { is_exact, ..Expansion::new(world) }).of(&ty, module, &BTreeMap::new())
+            && let Ok(text) = (Expansion { is_exact, spells_all, ..Expansion::new(world) }).of(&ty, module, &BTreeMap::new())
         {
             pieces[k] = text;
         }
     }
-    pieces.join("\"")
+    imported::qualified(world, module, &pieces.join("\""))
 }
 
 /// Reports a written type that does not exist, or whose meaning the text cannot express.
@@ -69,11 +73,13 @@ struct Expansion<'w, 'l> {
     count: usize,
     /// Whether types without integers are spelled too: the parameter of `exists_value` decides what it ranges over.
     is_exact: bool,
+    /// Whether every type is spelled, also a generic one.
+    spells_all: bool,
 }
 
 impl<'w, 'l> Expansion<'w, 'l> {
     fn new(world: &'w World<'l>) -> Self {
-        Expansion { world, depth: 0, count: 0, is_exact: false }
+        Expansion { world, depth: 0, count: 0, is_exact: false, spells_all: false }
     }
 
     /// The text of a type in a module. `parameters` has the texts for the type parameters of the enclosing alias.
@@ -85,6 +91,9 @@ impl<'w, 'l> Expansion<'w, 'l> {
             Type::Infer(_) => Ok(ANY.to_string()),
             Type::Tuple(tuple) => {
                 Ok(self.list(tuple.elems.iter(), module, parameters)?.map_or(ANY.to_string(), |list| format!("({})", tuple_of(&list))))
+            }
+            Type::Slice(syn::TypeSlice { elem, .. }) | Type::Array(syn::TypeArray { elem, .. }) => {
+                Ok(format!("Vec<{}>", self.of(elem, module, parameters)?))
             }
             Type::Path(ty) if ty.qself.is_none() => self.path(&ty.path, module, parameters),
             _ => Ok(UNKNOWN.to_string()),
@@ -125,6 +134,19 @@ impl<'w, 'l> Expansion<'w, 'l> {
         Ok(match (self.world.built_in_name(module, path), given) {
             (Some(name), _) if OTHER_NUMBERS.contains(&name.as_str()) => return Err(Fault::Number(name)),
             (Some(name), _) if INTEGERS.contains(&name.as_str()) => name,
+            (Some(name), given)
+                if COLLECTIONS.iter().any(|(known, _)| *known == name) || self.spells_all && CONTAINERS.contains(&&*name) =>
+            {
+                let given = given.unwrap_or_else(|| vec![ANY.to_string(); arguments(path).len()]);
+                if given.is_empty() { UNKNOWN.to_string() } else { format!("{name}<{}>", given.join(", ")) }
+            }
+            (Some(name), None) if self.spells_all && matches!(name.as_str(), "bool" | "Pid" | "Phase") => name,
+            (None, _)
+                if self.spells_all
+                    && let Some(Found::Item(id)) = found =>
+            {
+                name_of(self.world, id)
+            }
             (Some(name), Some(given)) if CONTAINERS.iter().chain(&["Mailbox", "Outbox"]).any(|known| *known == name) => {
                 format!("{name}<{}>", given.join(", "))
             }

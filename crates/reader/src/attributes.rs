@@ -176,6 +176,13 @@ pub fn is_derived(name: &str) -> bool {
     DERIVES.contains(&(name, true))
 }
 
+/// Whether a type derives the `Default` of the standard library.
+pub fn derives_default(input: &DeriveInput) -> bool {
+    let derives = input.attrs.iter().filter(|attr| attr.path().is_ident("derive"));
+    let mut paths = derives.filter_map(|attr| attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).ok()).flatten();
+    paths.any(|path| path.is_ident("Default"))
+}
+
 /// Which of ours a type derives, and by which path. Unknown derives, and those that `Data` writes too, are errors.
 pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)> {
     let mut paths: Vec<Path> = vec![];

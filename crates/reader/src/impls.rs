@@ -4,12 +4,14 @@
 //! [`declarations`] records it, and inference refuses `clone` on a `W`.
 
 use crate::attributes::is_derived;
+use crate::helpers;
 use crate::items::Content;
-use crate::names::{bare, everything, item_of, last, name_of, path_of};
+use crate::names::{bare, everything, item_at, item_of, last, name_of, path_of};
 use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::declarations::Declarations;
+use heardof_syntax::items::{Methods, Spec};
 use heardof_syntax::lower::builtins;
 use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
@@ -23,6 +25,12 @@ struct Called {
     on_concrete_types: BTreeSet<(String, usize)>,
     /// `Self::name(..)` in the methods of a problem.
     associated: BTreeSet<String>,
+    /// The types in `T::default()`.
+    defaulted: BTreeSet<Id>,
+    /// The names of the members of `#[pure] impl` blocks.
+    members: BTreeSet<String>,
+    /// The names of the functions of problems and specifications, which the text knows without their type.
+    of_states: BTreeSet<String>,
 }
 
 /// The types that a method is implemented for.
@@ -37,19 +45,26 @@ enum Receiver {
 impl Receiver {
     /// Whether the tools could take a call of this method for another one. Most built-in methods do not apply to the user's types, so
     /// a call of one on such a type is a type error.
-    fn is_confusable(self, sig: &Signature) -> bool {
-        self == Receiver::Any || builtins::method(&sig.ident.unraw().to_string()).is_none() || is_method_of_ord(sig)
+    fn is_confusable(self, sig: &Signature, called: &Called) -> bool {
+        let name = sig.ident.unraw().to_string();
+        let is_users = called.members.contains(&name) || called.of_states.contains(&name);
+        self == Receiver::Any || is_users || builtins::method(&name).is_none() || is_method_of_ord(sig)
     }
 }
 
 /// Checks the ordinary Rust of all modules that were read.
 pub fn check(world: &World<'_>) {
-    let mut called = Called::default();
-    for entry in everything(world).filter(|id| world.is_users(id.0)).map(|id| world.entry(id)) {
+    let mut called = Called { members: helpers::members(world).into_iter().map(|(.., name)| name).collect(), ..Called::default() };
+    for (module, entry) in everything(world).filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
+        called.defaulted.extend(entry.mentions.defaulted.iter().filter_map(|path| item_at(world, module, path)));
         let methods = entry.mentions.methods.iter().map(|(name, arguments)| (name.unraw().to_string(), *arguments));
         called.methods.extend(methods.clone());
         if !matches!(entry.content, Content::Problem(_)) {
             called.on_concrete_types.extend(methods);
+        }
+        if let Content::Methods(Methods { item, .. }) | Content::Spec(Spec { item, .. }) = &entry.content {
+            let name = |member: &ImplItem| if let ImplItem::Fn(f) = member { Some(f.sig.ident.unraw().to_string()) } else { None };
+            called.of_states.extend(item.items.iter().filter_map(name));
         }
         if matches!(entry.content, Content::Methods(_)) {
             called.associated.extend(entry.mentions.associated.iter().map(|name| name.unraw().to_string()));
@@ -73,7 +88,9 @@ pub fn check(world: &World<'_>) {
         let Some(receiver) = implemented.get(&item.ident.unraw().to_string()) else { continue };
         for member in &item.items {
             match member {
-                TraitItem::Fn(f) if receiver.is_confusable(&f.sig) && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+                TraitItem::Fn(f) if receiver.is_confusable(&f.sig, &called) && is_among(&f.sig, &called.methods) => {
+                    hides(world, module, &f.sig)
+                }
                 TraitItem::Macro(call) => world.unexpanded(module, &call.mac.path),
                 _ => {}
             }
@@ -181,8 +198,13 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
     for member in &item.items {
         match member {
             ImplItem::Fn(f) if value.is_some() && is_checked_by_type(&f.sig) => {}
-            ImplItem::Fn(f) if item.trait_.is_some() && !receiver.is_confusable(&f.sig) => {}
+            ImplItem::Fn(f) if item.trait_.is_some() && !receiver.is_confusable(&f.sig, called) => {}
             ImplItem::Fn(f) if item.trait_.is_some() && is_among(&f.sig, &called.methods) => hides(world, module, &f.sig),
+            ImplItem::Fn(f)
+                if item.trait_.is_none() && f.sig.ident == "default" && value.is_some_and(|id| called.defaulted.contains(&id)) =>
+            {
+                hides(world, module, &f.sig);
+            }
             ImplItem::Fn(f) if item.trait_.is_none() && inherent_method_is_called(&f.sig, called) => hides(world, module, &f.sig),
             ImplItem::Macro(call) => world.unexpanded(module, &call.mac.path),
             _ => {}
@@ -192,13 +214,14 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
 
 /// Whether a call in a text could reach this inherent function, and pass for something else.
 fn inherent_method_is_called(sig: &Signature, called: &Called) -> bool {
-    called.associated.contains(&sig.ident.unraw().to_string())
-        || Receiver::OwnValue.is_confusable(sig) && is_among(sig, &called.on_concrete_types)
+    let name = sig.ident.unraw().to_string();
+    called.associated.contains(&name)
+        || (called.of_states.contains(&name) || is_method_of_ord(sig)) && is_among(sig, &called.on_concrete_types)
 }
 
 /// Whether the function is named like a method that Rust's `Ord` gives to every ordered type.
 fn is_method_of_ord(sig: &Signature) -> bool {
-    ["min", "max"].iter().any(|name| sig.ident.unraw() == name) && sig.inputs.len() == 2
+    [("min", 2), ("max", 2), ("clamp", 3)].iter().any(|(name, arity)| sig.ident.unraw() == name && sig.inputs.len() == *arity)
 }
 
 fn is_among(sig: &Signature, methods: &BTreeSet<(String, usize)>) -> bool {

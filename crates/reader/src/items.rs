@@ -3,10 +3,11 @@
 use crate::plain::Plain;
 use crate::{attributes, cfg};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{self, Helper, Marked, Methods, Problem, Process, Pure, Round, Shape, Spec, State};
+use heardof_syntax::items::{self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
 use heardof_syntax::parse::attrs::NoCfg;
+use heardof_syntax::valid::no_arguments;
 use proc_macro2::{Ident, TokenStream};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -29,6 +30,8 @@ pub struct Entry {
     pub attributes: Vec<Path>,
     /// The names that its functions use.
     pub mentions: Mentions,
+    /// The type of a member of a `#[pure] impl`.
+    pub owner: Option<syn::Type>,
 }
 
 /// What an item is to the language.
@@ -41,7 +44,7 @@ pub enum Content {
     Problem(Problem),
     /// Another trait.
     Trait,
-    /// `#[pure] fn`
+    /// `#[pure] fn`, `#[pure] const`, or a member of a `#[pure] impl`
     Helper(Helper),
     /// Another function.
     Function,
@@ -51,14 +54,18 @@ pub enum Content {
     Round(Round),
     /// `#[spec]`
     Spec(Spec),
-    /// `#[pure] impl`
+    /// `#[pure] impl` of a problem
     Methods(Methods),
+    /// `#[pure] impl` of a type or of `Default`. Its members are entries of their own.
+    Members(ItemImpl),
+    /// `#[pure] use`, with the functions of `std::cmp` that it imports
+    Comparisons(Vec<Ident>),
     /// Another `impl`.
     Impl(ItemImpl),
     /// A name of the language.
     Word,
-    /// A constant or a static.
-    Constant,
+    /// A constant with its value, or a static.
+    Constant(Option<Expr>),
     /// An item with an error.
     Other,
 }
@@ -75,6 +82,8 @@ pub struct Type {
     pub fields: Vec<(String, Visibility)>,
     /// Whether it is a tuple struct or a unit struct, whose name is also a value.
     pub is_constructor: bool,
+    /// The text of its `default`, if that is derived.
+    pub default: Option<String>,
 }
 
 /// What a type derives of the language.
@@ -247,8 +256,8 @@ impl Items {
             }
             Item::Trait(item) => (Some(item.ident), item.vis, Content::Trait),
             Item::Fn(item) => (Some(item.sig.ident), item.vis, Content::Function),
-            Item::Const(item) => (Some(item.ident), item.vis, Content::Constant),
-            Item::Static(item) => (Some(item.ident), item.vis, Content::Constant),
+            Item::Const(item) => (Some(item.ident), item.vis, Content::Constant(Some(*item.expr))),
+            Item::Static(item) => (Some(item.ident), item.vis, Content::Constant(None)),
             Item::Impl(item) => (None, Visibility::Inherited, Content::Impl(item)),
             other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
         };
@@ -258,7 +267,7 @@ impl Items {
     fn foreign_item(&mut self, item: ForeignItem, errors: &mut Errors) {
         let entry = match item {
             ForeignItem::Fn(item) => Entry::new(Some(item.sig.ident), item.vis, Content::Function),
-            ForeignItem::Static(item) => Entry::new(Some(item.ident), item.vis, Content::Constant),
+            ForeignItem::Static(item) => Entry::new(Some(item.ident), item.vis, Content::Constant(None)),
             other => return errors.add(other, UNKNOWN_ITEM, "delete it, or compile the file as a crate"),
         };
         self.entries.push(Rc::new(entry));
@@ -283,6 +292,7 @@ impl Items {
             Item::Trait(item) => (Some(item.ident.clone()), item.vis.clone()),
             Item::Struct(item) => (Some(item.ident.clone()), item.vis.clone()),
             Item::Enum(item) => (Some(item.ident.clone()), item.vis.clone()),
+            Item::Const(item) => (Some(item.ident.clone()), item.vis.clone()),
             _ => (None, Visibility::Inherited),
         };
         let content = match attribute.segments.last().map(|s| s.ident.to_string()).as_deref() {
@@ -290,17 +300,42 @@ impl Items {
             Some("round") => items::round(args, item, errors).map(Content::Round),
             Some("spec") => items::spec(args, item, errors).map(Content::Spec),
             Some("problem") => items::problem(args, item, errors).map(Content::Problem),
-            _ => items::pure(args, item, errors).map(|pure| match pure {
+            _ => Ok(self.pure(args, item, errors).unwrap_or(Content::Other)),
+        };
+        let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
+        self.entries.push(Rc::new(Entry { attributes: vec![attribute], ..entry }));
+    }
+
+    /// The item below `#[pure]`.
+    fn pure(&mut self, args: &TokenStream, item: Item, errors: &mut Errors) -> Option<Content> {
+        if !items::is_function_or_problem(&item) {
+            no_arguments("pure", args, errors);
+        }
+        Some(match item {
+            Item::Const(mut item) => Content::Helper(items::constant(&mut item, errors)?),
+            Item::Use(item) => {
+                let comparisons = items::comparisons(&item, errors);
+                self.item(Item::Use(item), errors);
+                Content::Comparisons(comparisons)
+            }
+            Item::Impl(item) if Members::are(&item) => {
+                let Members { item, helpers, .. } = Members::read(item, errors)?;
+                for helper in helpers {
+                    let visibility = if item.trait_.is_some() { syn::parse_quote!(pub) } else { helper.item.vis.clone() };
+                    let entry = Entry::new(None, visibility, Content::Helper(helper));
+                    self.entries.push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
+                }
+                Content::Members(item)
+            }
+            other => match items::pure(args, other, errors).ok()? {
                 Pure::Helper(helper) => Content::Helper(*helper),
                 Pure::Methods(methods) => Content::Methods(methods),
                 Pure::Chain(item) => {
                     self.plain.add(&Item::Impl(item.clone()), errors);
                     Content::Impl(item)
                 }
-            }),
-        };
-        let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
-        self.entries.push(Rc::new(Entry { attributes: vec![attribute], ..entry }));
+            },
+        })
     }
 
     fn of_type(&mut self, mut input: DeriveInput, errors: &mut Errors) {
@@ -339,7 +374,9 @@ impl Items {
             syn::Data::Struct(data) => (vec![], !matches!(data.fields, Fields::Named(_))),
             syn::Data::Union(_) => (vec![], false),
         };
+        let default = attributes::derives_default(&input).then(|| items::derived_default(&input)).flatten();
         let content = Content::Type(Type {
+            default,
             generics: input.generics,
             derived: derived.unwrap_or(Derived::Nothing),
             variants,
@@ -421,7 +458,7 @@ impl Entry {
             _ => None,
         };
         let mentions = owner.map(|owner| Mentions::of(owner, content.functions())).unwrap_or_default();
-        Entry { name, visibility, content, attributes: vec![], mentions }
+        Entry { name, visibility, content, attributes: vec![], mentions, owner: None }
     }
 
     /// How many errors there are in its functions.

@@ -2,17 +2,18 @@
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, helper, item_at, item_of, last, name_of};
+use crate::names::{everything, item_at, item_of, last, name_of};
 use crate::paths::{last_name, owner};
-use crate::spelling;
 use crate::types::Scope;
 use crate::view::{Definition, promised};
 use crate::world::{Found, Id, Space, WORDS, World};
+use crate::{helpers, imported, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_syntax::items::{Process, Round, Spec, bounds, supertraits};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::nearest;
+use heardof_syntax::lower::types::COLLECTIONS;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use syn::ext::IdentExt;
@@ -63,7 +64,7 @@ pub fn has_language(world: &World<'_>, module: usize) -> bool {
 /// Looks at every item of a module.
 pub fn check(world: &World<'_>, module: usize) {
     let here = world.module(module);
-    for entry in &here.items.entries {
+    for (k, entry) in here.items.entries.iter().enumerate() {
         let content = &entry.content;
         match content {
             Content::Type(item) => {
@@ -105,6 +106,7 @@ pub fn check(world: &World<'_>, module: usize) {
                 itself(world, module, &h.item.sig.generics, false);
                 calls(world, module, [&h.function]);
             }
+            Content::Members(item) => helpers::check_block(world, (module, k), item),
             Content::Problem(p) => calls(world, module, p.marked.iter().map(|m| &m.text)),
             _ => {}
         }
@@ -243,41 +245,14 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
     for function in functions.into_iter().filter(|f| f.errors == 0) {
         for (path, name) in &function.builtins {
             match owner(path).filter(|_| name.contains("::")) {
+                Some(owner) if COLLECTIONS.iter().any(|(known, _)| *known == last_name(&owner)) => {
+                    imported::is_built_in(world, module, &owner, &last_name(&owner));
+                }
                 Some(owner) => spelling::of_language(world, module, &owner, Space::Type),
                 None => spelling::of_language(world, module, path, Space::Value),
             }
         }
-        for hidden in &function.helpers {
-            let (path, found) = helper(world, module, hidden);
-            let name = path.segments.last().map(|s| s.ident.unraw().to_string()).unwrap_or_default();
-            match found {
-                Some(Found::Item((m, k))) => {
-                    let declared = name_of(world, (m, k));
-                    if declared != name {
-                        let help = format!("import it without `as`, or write the path to `{declared}`");
-                        world.report(
-                            module,
-                            &path,
-                            format!("`{name}` is another name for `{declared}`, which the tools cannot follow"),
-                            help,
-                        );
-                    } else if !matches!(world.entry((m, k)).content, Content::Helper(_) | Content::Other) {
-                        let help = format!("write `#[pure]` above `fn {name}`");
-                        world.report(module, &path, format!("the tools cannot read `{name}`"), help);
-                    }
-                }
-                _ => {
-                    let helpers: Vec<String> = everything(world)
-                        .filter(|(m, k)| matches!(world.entry((*m, *k)).content, Content::Helper(_)))
-                        .map(|id| name_of(world, id))
-                        .collect();
-                    let language = heardof_syntax::lower::builtins::FUNCTIONS.iter().map(|(n, _)| *n);
-                    let known: Vec<&str> = helpers.iter().map(String::as_str).chain(language).collect();
-                    let help = meant(&name, &known, &format!("write a `#[pure] fn {name}(..)`, or import it"));
-                    world.report(module, &path, format!("there is no function `{name}` here"), help);
-                }
-            }
-        }
+        function.helpers.iter().for_each(|hidden| helpers::check_call(world, module, hidden));
     }
 }
 

@@ -52,19 +52,6 @@ pub fn name_of(world: &World<'_>, id: Id) -> String {
     world.entry(id).name.as_ref().map(|n| n.unraw().to_string()).unwrap_or_default()
 }
 
-/// The name of the function whose text a path to its hidden twin asks for, and its item.
-pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<Found>) {
-    let mut path = hidden.clone();
-    if let Some(segment) = path.segments.last_mut() {
-        let name = segment.ident.to_string();
-        let name = name.strip_prefix("__heardof_pure_").unwrap_or(&name);
-        let raw = syn::parse_str::<syn::Ident>(name).is_err();
-        segment.ident = if raw { syn::Ident::new_raw(name, segment.ident.span()) } else { syn::Ident::new(name, segment.ident.span()) };
-    }
-    let found = world.resolve(module, &path, Space::Value);
-    (path, found)
-}
-
 /// The type without references and parentheses.
 pub fn bare(ty: &Type) -> &Type {
     match ty {

@@ -3,14 +3,14 @@
 //! Worked example: after `use Level::High as Some;` the pattern `Some(x)` is not that of `Option`, and after `const limit: u8 = 3;` the
 //! pattern `limit` binds nothing.
 
-use crate::ascriptions;
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
 use crate::names::{everything, last, name_of, path_of};
 use crate::paths::{last_name, owner};
-use crate::types::{Scope, arguments};
+use crate::types::{Scope, arguments, named};
 use crate::view::Definition;
 use crate::world::{Found, Id, Space, World};
+use crate::{ascriptions, imported};
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
 use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
@@ -31,6 +31,19 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     }
     let mentions = &entry.mentions;
     private_fields(world, module, mentions);
+    imported::check(world, module, mentions);
+    for name in &mentions.bare_patterns {
+        if world.find(module, &name.unraw().to_string(), Space::Value).is_none()
+            && world.resolve(module, &name.clone().into(), Space::Type).is_some()
+        {
+            world.report(
+                module,
+                name,
+                format!("`{name}` is a new variable here"),
+                format!("write `{name} {{ .. }}`, or a name in lower case"),
+            );
+        }
+    }
     for (name, is_refutable) in
         mentions.refutable_bindings.iter().map(|b| (b, true)).chain(mentions.other_bindings.iter().map(|b| (b, false)))
     {
@@ -48,7 +61,7 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     }
     mentions.constructors.iter().for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
     mentions.complete_patterns.iter().for_each(|(path, count)| has_all_fields(world, module, path, *count));
-    for path in mentions.types.iter().filter(|path| !is_parameter(mentions, path)) {
+    for path in mentions.types.iter().chain(&mentions.defaulted).filter(|path| !is_parameter(mentions, path)) {
         ascriptions::check(world, module, path);
     }
     for path in mentions.closure_types.iter().filter(|path| !is_parameter(mentions, path)) {
@@ -151,7 +164,7 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
         Constructor::Variant(of, _) | Constructor::Struct(of) => match declaration(world, module, path, meaning) {
             Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Type(_)) && name_of(world, id) == *of => true,
             Some(Found::Variant(id, _)) if matches!(meaning, Constructor::Struct(_)) => return imported_variant(world, module, path, id),
-            None => return world.missing(module, path, of, &[]),
+            None => return missing(world, module, path, of),
             Some(_) => false,
         },
         _ => false,
@@ -161,9 +174,21 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
     }
 }
 
+/// Reports a variant that is imported under another name, or through a module.
 fn imported_variant(world: &World<'_>, module: usize, path: &Path, of: Id) {
-    let help = format!("write the name of the enum before the variant: `{}::{}`", name_of(world, of), last_name(path));
-    world.report(module, path, "an imported variant is outside the subset", help);
+    if path.segments.len() > 1 || imported::enum_of(world, module, &last_name(path)).is_none() {
+        let help = format!("write the name of the enum before the declared name of the variant: `{}::..`", name_of(world, of));
+        world.report(module, path, format!("`{}` is not what its spelling says here", last_name(path)), help);
+    }
+}
+
+/// Reports a struct or an enum that is not there.
+fn missing(world: &World<'_>, module: usize, path: &Path, name: &str) {
+    let has_it = |id: &Id| matches!(&world.entry(*id).content, Content::Type(item) if item.variants.iter().any(|variant| variant == name));
+    match everything(world).find(has_it).filter(|_| path.segments.len() == 1).map(|id| name_of(world, id)) {
+        Some(of) => world.report(module, path, format!("`{name}` is not in scope"), format!("write `{of}::{name}`, or `use {of}::*;`")),
+        None => world.missing(module, path, name, &[]),
+    }
 }
 
 /// The struct or the enum of a constructor.
@@ -187,9 +212,13 @@ fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
 /// The user's structs and enums that the functions of an item build or match, unless their type arguments are left to inference.
 pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
-    let paths = constructed_types(&entry.mentions).filter(|path| !is_parameter(&entry.mentions, path));
+    let paths = constructed_types(&entry.mentions).chain(entry.mentions.defaulted.iter().cloned());
+    let paths = paths.filter(|path| !is_parameter(&entry.mentions, path));
+    let variants =
+        entry.mentions.constructors.iter().filter_map(|(path, _)| imported::enum_of(world, id.0, &path.get_ident()?.unraw().to_string()));
+    let enums: Vec<Sort> = variants.filter_map(|of| world.plain_sort(of)).collect();
     let is_users = |path: &Path| matches!(world.resolve(id.0, path, Space::Type), Some(Found::Item(_)));
-    paths.filter(is_users).filter_map(|path| world.quietly(|| world.named(&path, &scope))).collect()
+    paths.filter(is_users).filter_map(|path| world.quietly(|| world.named(&path, &scope))).chain(enums).collect()
 }
 
 /// Checks that the structs and enums which the functions name are those that the algorithm knows by these names.
@@ -203,16 +232,24 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
         let message = format!("this is not the `{name}` of the algorithm's state, messages, input or parameters");
         world.report(module, path, message, "give each type its own name, and use a generic type with one list of arguments only");
     };
-    for (module, entry) in definition.parts().into_iter().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
+    let parts = definition.parts_of(algorithm);
+    for (module, entry) in parts.iter().copied().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
         let mentions = &entry.mentions;
         for (path, meaning) in &mentions.constructors {
-            if let Some(Found::Item(id)) = declaration(world, module, path, meaning)
+            if let Some(Found::Item(id) | Found::Variant(id, _)) = declaration(world, module, path, meaning)
                 && is_other(&name_of(world, id), id)
             {
                 report(module, path, &name_of(world, id));
             }
         }
-        for path in mentions.types.iter().cloned().chain(constructed_types(mentions)).filter(|path| !is_parameter(mentions, path)) {
+        for path in mentions
+            .types
+            .iter()
+            .chain(&mentions.defaulted)
+            .cloned()
+            .chain(constructed_types(mentions))
+            .filter(|path| !is_parameter(mentions, path))
+        {
             let scope = Scope { module, ..Scope::default() };
             let Some(sort) = world.quietly(|| world.named(&path, &scope)) else {
                 // A type with `_` or a type parameter has no sort here. Its other arguments must be those that the algorithm has.
@@ -237,13 +274,13 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
             }
         }
     }
-    type_parameters(definition, algorithm);
+    type_parameters(definition, algorithm, &parts);
 }
 
 /// On a closure parameter, the IR takes the name of a type parameter for that of the process.
-fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
+fn type_parameters(definition: &Definition<'_, '_>, algorithm: &Algorithm, parts: &[Id]) {
     let world = definition.world;
-    for id in definition.parts() {
+    for &id in parts {
         let entry = world.entry(id);
         let (item, state) = match &entry.content {
             Content::Spec(spec) => (&spec.item, Some(&*spec.item.self_ty)),
@@ -283,12 +320,4 @@ fn type_parameters_of_helper(definition: &Definition<'_, '_>, algorithm: &Algori
             definition.world.report(id.0, path, format!("`{name}` is another type in `impl Process`"), help);
         }
     }
-}
-
-/// Collects the structs and enums in a sort.
-fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
-    if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort {
-        found.insert(name, sort);
-    }
-    crate::types::parts(sort).into_iter().for_each(|part| named(part, found));
 }

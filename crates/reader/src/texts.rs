@@ -2,15 +2,17 @@
 
 use crate::diagnostic::position;
 use crate::heads::speaks;
+use crate::helpers::{self, helper};
 use crate::items::Content;
-use crate::names::{helper, item_at, item_of, name_of};
-use crate::types::arguments;
+use crate::names::{everything, item_at, item_of, name_of};
+use crate::types::{arguments, named};
 use crate::typing::placed;
 use crate::view::Definition;
 use crate::world::{Found, Id, World};
 use crate::{Read, ascriptions, impls, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
+use heardof_core::declarations::Declarations;
 use heardof_core::describe::{DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_declared};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
@@ -18,7 +20,7 @@ use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::parse::marks::{Mark, MarkKind};
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprLit, ImplItem, ItemImpl, Lit, Path};
@@ -106,7 +108,9 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
-    let error = match assemble_declared(texts, &impls::declarations(world)) {
+    let mut declarations = impls::declarations(world);
+    offer_members(world, &texts, &mut declarations);
+    let error = match assemble_declared(texts, &declarations) {
         Ok(algorithm) => return Some(algorithm),
         Err(error) => error,
     };
@@ -121,10 +125,12 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         DescribeError::Ambiguous { function, .. } => format!("two functions are called `{function}`; give one of them another name"),
         other => other.to_string(),
     };
-    let has_place = |f: &&Lowered| f.text.starts_with(&format!("(fn {name} ")) && f.text.contains(&format!("@{}:{} ", at.line, at.column));
+    let is_here = |text: &str| text.starts_with(&format!("(fn {name} ")) && text.contains(&format!("@{}:{} ", at.line, at.column));
+    let has_place = |f: &&Lowered| is_here(&f.text);
     let owner =
         definition.parts().into_iter().find(|id| world.is_users(id.0) && world.entry(*id).content.functions().iter().any(has_place));
-    if let Some((module, _)) = owner {
+    let derives_it = |id: &Id| matches!(&world.entry(*id).content, Content::Type(item) if item.default.as_deref().is_some_and(is_here));
+    if let Some((module, _)) = owner.or_else(|| everything(world).find(derives_it)) {
         world.report_at(placed(world, world.module(module).file, &SortError { function: name, at, message }));
     } else if let Content::Spec(spec) = &world.entry(definition.spec).content {
         // The function has no place of its own, or it is a problem's: then what does not fit is how the algorithm takes it over.
@@ -135,6 +141,28 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         }
     }
     None
+}
+
+/// Declares the methods and the `default` of each struct and enum of the algorithm.
+fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declarations) {
+    let mut known = BTreeMap::new();
+    let sorts = [&texts.state, &texts.parameters, &texts.input, &texts.request];
+    sorts.into_iter().chain(texts.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
+    let members = helpers::members(world);
+    for ty in everything(world).filter(|id| world.is_among(*id, &known)) {
+        let (entry, of) = (world.entry(ty), name_of(world, ty));
+        let own = || members.iter().filter(|(member, owner, _)| *owner == ty && helpers::is_offered(&world.entry(*member)));
+        for (member, _, name) in own() {
+            let Content::Helper(item) = &world.entry(*member).content else { continue };
+            let Passage { text, helpers } = passage(world, member.0, std::slice::from_ref(&item.function));
+            declarations.read_member(&of, name, helpers.into_iter().chain([text]).map(Cow::into_owned).collect());
+        }
+        if let Content::Type(item) = &entry.content
+            && own().all(|(.., name)| name != "default")
+        {
+            declarations.read_member(&of, "default", item.default.iter().cloned().collect());
+        }
+    }
 }
 
 /// Functions of a module, with the texts of all helpers that they need.

@@ -5,6 +5,7 @@
 
 use crate::attributes::meant;
 use crate::items::Content;
+use crate::lengths;
 use crate::names::{bare, item_of, last, name_of, path_of};
 use crate::paths::last_name;
 use crate::world::{Found, Id, MAX_NESTING, MAX_PARTS, Space, World};
@@ -19,16 +20,14 @@ use syn::ext::IdentExt;
 use syn::{GenericArgument, Generics, Path, PathArguments, Type};
 
 /// The built-in values, as rustc names them where a type is none.
-const VALUES: &str =
-    "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Set and Map";
+const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap";
 /// Types of the standard library, and what takes their place.
-const INSTEAD: [(&str, &str); 16] = [
-    ("Vec", "a `Map<usize, T>` keeps an order, a `Set<T>` does not"),
-    ("VecDeque", "a `Map<usize, T>` keeps an order"),
-    ("HashMap", "write `Map<K, V>`"),
-    ("BTreeMap", "write `Map<K, V>`"),
-    ("HashSet", "write `Set<T>`"),
-    ("BTreeSet", "write `Set<T>`"),
+const INSTEAD: [(&str, &str); 15] = [
+    ("VecDeque", "write `Vec<T>`, with `push(x)` and `remove(0)`"),
+    ("LinkedList", "write `Vec<T>`"),
+    ("BinaryHeap", "write `BTreeSet<T>`, or a sorted `Vec<T>`"),
+    ("HashMap", "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs"),
+    ("HashSet", "write `BTreeSet<T>` or `Set<T>`: the order of a hash table differs between runs"),
     ("Box", "write the type itself: the language has no pointers"),
     ("Rc", "write the type itself: the language has no pointers"),
     ("Arc", "write the type itself: the language has no pointers"),
@@ -52,6 +51,16 @@ pub fn parts(sort: &Sort) -> Vec<&Sort> {
         Sort::Map(key, value) => vec![key, value],
         _ => vec![],
     }
+}
+
+/// Collects the structs and enums in a sort.
+pub fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
+    if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
+        && sort.as_btree().is_none()
+    {
+        found.insert(name, sort);
+    }
+    parts(sort).into_iter().for_each(|part| named(part, found));
 }
 
 /// The depth of a sort, and the number of its parts.
@@ -114,6 +123,8 @@ impl World<'_> {
                 None
             }
             Type::Tuple(tuple) => tuple.elems.iter().map(|t| self.sort(t, scope)).collect::<Option<_>>().map(Sort::Tuple),
+            Type::Slice(slice) => self.sort(&slice.elem, scope).map(Sort::sequence),
+            Type::Array(array) => Some(Sort::array(self.sort(&array.elem, scope)?, lengths::of(self, scope.module, &array.len)?)),
             Type::Path(path) if path.qself.is_none() => self.named(&path.path, scope),
             other => {
                 self.report(scope.module, other, "this is not a value of the language", VALUES);
@@ -178,22 +189,22 @@ impl World<'_> {
             }
             None => Some(sort),
         };
+        let wrapped = |contents: Sort| if name.starts_with("BTree") { Sort::btree(contents) } else { contents };
         match name {
             "bool" => given(0).map(|_| Sort::Bool),
             "usize" => given(0).map(|_| Sort::Nat),
             "String" => given(0).map(|_| Sort::Text),
             "Option" => Some(Sort::Option(given(1)?.remove(0))),
+            "Vec" => Some(Sort::sequence(*given(1)?.remove(0))),
             word if WORDS.contains(&word) => given(0).map(|_| Sort::Word(interned(word))),
-            "Pid" | "Phase" | "Set" | "Map" => match name {
-                "Pid" => given(0).map(|_| Sort::Pid),
-                "Phase" => given(0).map(|_| Sort::Phase),
-                "Set" => Some(Sort::Set(key(given(1)?.remove(0))?)),
-                _ => {
-                    let mut given = given(2)?;
-                    let value = given.remove(1);
-                    Some(Sort::Map(key(given.remove(0))?, value))
-                }
-            },
+            "Pid" => given(0).map(|_| Sort::Pid),
+            "Phase" => given(0).map(|_| Sort::Phase),
+            "Set" | "BTreeSet" => Some(wrapped(Sort::Set(key(given(1)?.remove(0))?))),
+            "Map" | "BTreeMap" => {
+                let mut given = given(2)?;
+                let value = given.remove(1);
+                Some(wrapped(Sort::Map(key(given.remove(0))?, value)))
+            }
             _ => {
                 self.unknown(name, path, scope, found);
                 None
@@ -216,6 +227,9 @@ impl World<'_> {
 
     /// Reports a name of a type or trait that is not there.
     pub fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
+        if matches!(name, "BTreeSet" | "BTreeMap") {
+            return self.report(module, path, format!("`{name}` is not in scope"), format!("write `use std::collections::{name};`"));
+        }
         if self.find(module, "Process", Space::Type).is_none() && crate::world::WORDS.contains(&name) {
             return self.report(
                 module,
@@ -227,13 +241,29 @@ impl World<'_> {
         let here = self.module(module);
         let own = here.items.entries.iter().filter(|e| matches!(e.content, Content::Type(_) | Content::Alias(_) | Content::Problem(_)));
         let own: Vec<String> = own.filter_map(|e| e.name.as_ref()).map(|n| n.unraw().to_string()).collect();
-        let known =
-            own.iter().chain(more).map(String::as_str).chain(crate::world::WORDS).chain(WORDS).chain(["Option", "String", "usize", "bool"]);
+        let known = own
+            .iter()
+            .chain(more)
+            .map(String::as_str)
+            .chain(crate::world::WORDS)
+            .chain(WORDS)
+            .chain(["Option", "String", "Vec", "usize", "bool"]);
         let help = match nearest(name, known) {
             Some(near) => format!("did you mean `{near}`?"),
             None => "declare it, or import it with `use`".to_string(),
         };
         self.report(module, path, format!("there is no type `{name}` here"), help);
+    }
+
+    /// Whether a struct or an enum has one of these sorts.
+    pub fn is_among(&self, id: Id, sorts: &BTreeMap<&str, &Sort>) -> bool {
+        sorts.get(name_of(self, id).as_str()).is_some_and(|sort| self.arguments_of(id, sort).is_some())
+    }
+
+    /// The sort of a struct or an enum without type parameters.
+    pub fn plain_sort(&self, id: Id) -> Option<Sort> {
+        let path = self.entry(id).name.clone()?.into();
+        self.quietly(|| self.instance(id, &path, &Scope { module: id.0, ..Scope::default() }))
     }
 
     /// A struct, enum or alias with the type arguments in `path`.

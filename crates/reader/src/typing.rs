@@ -2,9 +2,10 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::heads::{Head, Passing, named, speaks};
+use crate::helpers::{self, helper};
 use crate::items::Content;
 use crate::members::{self, itself};
-use crate::names::{everything, helper};
+use crate::names::{everything, name_of};
 use crate::spelling;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
@@ -157,7 +158,7 @@ fn function(definition: &Definition<'_, '_>, id: Id, view: &View, sig: &Signatur
 /// Checks a body against its head. Where the function calls what is not there, or has an error already, nothing more is said of it.
 fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Written) {
     let module = id.0;
-    let Some(helpers) = helpers(world, module, text).filter(|_| text.errors == 0) else { return };
+    let Some(helpers) = helpers(world, id, text).filter(|_| text.errors == 0) else { return };
     written.functions.extend(helpers);
     // Of two types with one name the later one counts, which is that of the head.
     written.types.splice(0..0, spelling::constructed(world, id));
@@ -195,19 +196,35 @@ fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
     out
 }
 
-/// The heads of the helpers that a function calls. `None` if one is not there, which is reported elsewhere.
-fn helpers(world: &World<'_>, module: usize, text: &Lowered) -> Option<BTreeMap<String, Scheme>> {
-    let one = |path: &syn::Path| {
-        let (_, Some(Found::Item((m, k)))) = helper(world, module, path) else { return None };
-        let entry = world.entry((m, k));
-        let Content::Helper(item) = &entry.content else { return None };
-        let sig = &item.item.sig;
-        let scope = Scope { is_of_helper: true, ..itself(world, m, &sig.generics, false) };
+/// The names of types inside a helper, which for a member include `Self`.
+fn scope_of(world: &World<'_>, id: Id, sig: &Signature) -> Scope {
+    let scope = Scope { is_of_helper: true, ..itself(world, id.0, &sig.generics, false) };
+    Scope { this: world.entry(id).owner.as_ref().and_then(|ty| world.quietly(|| world.sort(ty, &scope))), ..scope }
+}
+
+/// The heads of the helpers that a function of the item `id` calls, and of the methods that it may call. `None` if one is not there,
+/// which is reported elsewhere.
+fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String, Scheme>> {
+    let one = |callee: Id| {
+        let entry = world.entry(callee);
+        let sig = helpers::signature(&entry)?;
+        let scope = scope_of(world, callee, sig);
         let head = Head::of(world, sig, &scope)?;
         let generics = scope.generics.keys().cloned().collect();
-        Some((sig.ident.unraw().to_string(), Scheme { generics, params: head.types(), result: head.result }))
+        Some((helpers::text_name(&entry), Scheme { generics, params: head.types(), result: head.result }))
     };
-    text.helpers.iter().map(one).collect()
+    let mut callees = helpers::callees(world, id);
+    callees.retain(|callee| helpers::is_offered(&world.entry(*callee)));
+    // Of two types with one name, that of this module counts.
+    callees.sort_by_key(|callee| callee.0 == id.0);
+    for path in &text.helpers {
+        match helper(world, id.0, path).1? {
+            Found::Item(callee) => callees.push(callee),
+            Found::Standard("cmp::min" | "cmp::max") => {}
+            _ => return None,
+        }
+    }
+    callees.into_iter().map(one).collect()
 }
 
 /// Checks the helpers of a module, each by itself.
@@ -215,7 +232,7 @@ pub fn of_helpers(world: &World<'_>, module: usize) {
     for id in everything(world).filter(|(m, _)| *m == module) {
         let entry = world.entry(id);
         let Content::Helper(Helper { item, function }) = &entry.content else { continue };
-        let scope = Scope { is_of_helper: true, ..itself(world, module, &item.sig.generics, false) };
+        let scope = scope_of(world, id, &item.sig);
         let Some(head) = Head::of(world, &item.sig, &scope) else { continue };
         // What systems consist of, and what a process promises, is known where the helper is called.
         let is_of_values = |b: &&TypeParamBound| match b {
@@ -229,7 +246,7 @@ pub fn of_helpers(world: &World<'_>, module: usize) {
             continue;
         }
         let mut written = Written {
-            types: scope.generics.values().cloned().chain(named(world, &item.sig, &scope)).collect(),
+            types: scope.generics.values().chain(&scope.this).cloned().chain(named(world, &item.sig, &scope)).collect(),
             state: Sort::Unit,
             parameters: Sort::Unit,
             request: Sort::Unit,
@@ -252,9 +269,16 @@ pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
     let same = |c: &char| if token.starts_with(is_word) { is_word(*c) } else { "<>=!&|+-*/%.".contains(*c) };
     let len = token.chars().take_while(same).count().max(1);
     let (message, help) = error.message.split_once("; ").unwrap_or((&error.message, ""));
-    let help = if help.is_empty() { way_out(message) } else { help.to_string() };
+    let help = unmarked(world, message).unwrap_or_else(|| if help.is_empty() { way_out(message) } else { help.to_string() });
     let to = Pos { line: error.at.line, column: error.at.column + u32::try_from(len).unwrap_or(1) };
     Diagnostic { file, from: error.at, to, message: message.to_string(), help }
+}
+
+/// The hint for a missing method that is in an `impl` without an attribute.
+fn unmarked(world: &World<'_>, message: &str) -> Option<String> {
+    let (of, rest) = message.split_once(" has no ")?;
+    let (of, method) = (of.trim_matches('`'), rest.split('`').nth(1)?);
+    helpers::unmarked(world, method).into_iter().any(|ty| name_of(world, ty) == of).then(|| format!("write `#[pure]` above `impl {of}`"))
 }
 
 /// What to do about types that do not fit.

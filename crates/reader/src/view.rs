@@ -3,15 +3,17 @@
 //! Worked example: inside `impl<W: Value> Round<X<W>> for R` the state `X<W>` has a field of sort `W`; when the algorithm is made of the
 //! texts, `W` is the first type argument of the algorithm, such as `u64`.
 
+use crate::helpers;
 use crate::items::Content;
-use crate::names::{helper, last, path_of};
-use crate::types::{Scope, arguments};
-use crate::world::{Found, Id, Space, World};
+use crate::names::{item_of, last, path_of};
+use crate::types::{Scope, arguments, named};
+use crate::world::{Id, Space, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
+use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::typing::Bounds;
 use heardof_syntax::items::{Process, bounds};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{Generics, ImplItem, ItemImpl, Type, TypeParamBound};
 
@@ -46,21 +48,31 @@ pub struct Definition<'w, 'l> {
 }
 
 impl Definition<'_, '_> {
-    /// The items with functions that the algorithm consists of, including the helpers that they call.
+    /// The items with functions that the algorithm consists of, including the helpers that they call and the members that they may call.
     pub fn parts(&self) -> Vec<Id> {
         let of_problems = self.problems.iter().flat_map(|(problem, methods)| [*problem, *methods]);
         let mut parts: Vec<Id> = [self.process, self.spec].into_iter().chain(self.rounds.iter().copied()).chain(of_problems).collect();
         let mut seen = BTreeSet::new();
         let mut next = 0;
         while let Some(&id) = parts.get(next) {
-            for path in self.world.entry(id).content.functions().iter().flat_map(|f| &f.helpers) {
-                if let (_, Some(Found::Item(callee))) = helper(self.world, id.0, path) {
-                    parts.extend(seen.insert(callee).then_some(callee));
-                }
-            }
+            parts.extend(helpers::callees(self.world, id).into_iter().filter(|callee| seen.insert(*callee)));
             next += 1;
         }
         parts
+    }
+
+    /// The same without the helpers that `algorithm` does not have.
+    pub fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
+        let mut known = BTreeMap::new();
+        let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
+        sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
+        let is_used = |id: &Id| {
+            let entry = self.world.entry(*id);
+            let of = entry.owner.as_ref().filter(|_| helpers::is_offered(&entry)).and_then(|ty| item_of(self.world, id.0, ty));
+            let is_listed = || algorithm.functions.iter().any(|function| function.name == helpers::text_name(&entry));
+            helpers::signature(&entry).is_none() || is_listed() && of.is_none_or(|of| self.world.is_among(of, &known))
+        };
+        self.parts().into_iter().filter(is_used).collect()
     }
 
     /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete` for their values.

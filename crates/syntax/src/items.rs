@@ -1,6 +1,7 @@
 //! One function for each attribute: from the item below it to a plain struct. `Err` is the item as it was, and what is wrong with it is
 //! among the errors.
 
+mod members;
 mod process;
 mod pure;
 mod round;
@@ -9,6 +10,7 @@ mod spec;
 mod standard;
 mod state;
 
+pub use members::{Members, comparisons, constant, derived_default, is_function_or_problem};
 pub use process::{Process, TypeParameter, bounds, process};
 pub use pure::{Helper, Methods, Pure, pure};
 pub use round::{Round, round};
@@ -17,7 +19,7 @@ pub use spec::{Marked, Problem, Spec, problem, spec, supertraits};
 pub use state::{State, StateField, state};
 
 use crate::errors::Errors;
-use crate::lower::{self, Lowered, Rules};
+use crate::lower::{self, Lowered, Outer, Rules};
 use crate::parse::attrs::take_native;
 use crate::valid;
 use quote::ToTokens;
@@ -48,7 +50,8 @@ fn lower_impl(item: &mut ItemImpl, wanted: &[&str], native: Option<&str>, rules:
         let own = take_native(&mut f.attrs, errors);
         if wanted.is_empty() || wanted.iter().any(|w| f.sig.ident.unraw() == w) {
             with_text.extend((own.is_none() && native.is_none()).then(|| f.sig.ident.clone()));
-            lowered.push(lower::member(&item.generics, &f.sig, &f.block, own.as_deref().or(native), rules, errors));
+            let outer = Outer { generics: &item.generics, ty: Some(&item.self_ty) };
+            lowered.push(lower::member(outer, &f.sig, &f.block, own.as_deref().or(native), rules, errors));
         }
     }
     valid::members(item, rules.item, with_text, errors);

@@ -25,7 +25,7 @@
 //!
 //! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
 //!
-//! Files: `expr` the kinds of expression, `block` statements and places, `call` functions and methods, `pattern` patterns, `guard` their
+//! Files: `expr` the kinds of expression, `block` statements and places, `signature` parameters, `call` and `standard` functions, `pattern` patterns, `guard` their
 //! guards, [`types`] written types, `names` what a path stands for, `reject` what is outside and how to say it, [`builtins`] the names that are known.
 
 mod block;
@@ -40,18 +40,21 @@ mod paths;
 mod pattern;
 mod reject;
 mod scope;
+mod signature;
+mod standard;
 #[cfg(test)]
 mod tests;
 pub mod types;
 
-pub use call::hidden_name;
+pub use names::{hidden_member, hidden_name, visible_path};
 
 use crate::errors::Errors;
 use crate::sexp;
+use quote::ToTokens;
 use scope::Variable;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::{Block, FnArg, Generics, Ident, Pat, Path, ReceiverKind, ReturnType, Signature, Type};
+use syn::{Block, Generics, Ident, Path, Signature, Type};
 
 /// Where a function stands: what its body may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,7 +69,7 @@ pub enum Item {
     Problem,
     /// `#[pure] impl Problem`
     Methods,
-    /// `#[pure] fn`
+    /// `#[pure] fn`, `#[pure] const`, and the members of `#[pure] impl T`
     Helper,
 }
 
@@ -124,14 +127,26 @@ pub struct Lowered {
 
 /// Lowers one function. Errors go to `errors`.
 pub fn function(sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
-    member(&Generics::default(), sig, body, native, rules, errors)
+    member(Outer { generics: &Generics::default(), ty: None }, sig, body, native, rules, errors)
 }
 
-/// Lowers a function of an `impl` that has these generics.
-pub(crate) fn member(outer: &Generics, sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
-    let (name, before) = (sig.ident.unraw().to_string(), errors.len());
+/// The `impl` or the trait around a function.
+#[derive(Clone, Copy)]
+pub(crate) struct Outer<'a> {
+    pub(crate) generics: &'a Generics,
+    /// What `Self` is, if it is known.
+    pub(crate) ty: Option<&'a Type>,
+}
+
+/// Lowers a function of a block. A helper that belongs to a type is called `Type::name`.
+pub(crate) fn member(outer: Outer<'_>, sig: &Signature, body: &Block, native: Option<&str>, rules: &Rules, errors: &mut Errors) -> Lowered {
+    let (owner, before) = (outer.ty.and_then(names::path_of), errors.len());
+    let prefix = owner.as_ref().filter(|_| rules.item == Item::Helper).and_then(|owner| names::segments(owner).pop());
+    let name = prefix.iter().map(|owner| format!("{owner}::")).collect::<String>() + &sig.ident.unraw().to_string();
     let mut lower = Lower::new(rules, name.clone(), errors);
-    lower.type_parameters = outer.type_params().chain(sig.generics.type_params()).map(|p| p.ident.unraw().to_string()).collect();
+    lower.owner = owner;
+    lower.spells_containers = prefix.is_some() || types::has_name(body.to_token_stream(), &types::DECIDED_BY_RESULT);
+    lower.type_parameters = outer.generics.type_params().chain(sig.generics.type_params()).map(|p| p.ident.unraw().to_string()).collect();
     let params = lower.parameters(sig);
     let text = match native {
         Some(reason) => format!("(native {name} {} {})", sexp::names(&params), sexp::quoted(reason)),
@@ -157,6 +172,10 @@ struct Lower<'a> {
     rules: &'a Rules,
     /// The function's own name.
     own: String,
+    /// The path of `Self`, without arguments.
+    owner: Option<Path>,
+    /// Whether a written `Option`, `Set` or `Map` is ascribed even if it has no integers.
+    spells_containers: bool,
     errors: &'a mut Errors,
     /// The variables in scope, innermost last.
     scope: Vec<(String, Variable)>,
@@ -182,6 +201,8 @@ impl<'a> Lower<'a> {
         Lower {
             rules,
             own,
+            owner: None,
+            spells_containers: false,
             errors,
             scope: vec![],
             floor: 0,
@@ -192,82 +213,6 @@ impl<'a> Lower<'a> {
             type_parameters: vec![],
             depth: 0,
             is_too_deep: false,
-        }
-    }
-
-    /// The body of a function. The types in its signature are ascribed, unless a trait of the language or a mark fixes them.
-    fn body(&mut self, sig: &Signature, names: &[String], body: &Block) -> String {
-        let mut text = self.function_body(sig, body);
-        if matches!(self.rules.item, Item::Process | Item::Round) || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked) {
-            return text;
-        }
-        let at = body.brace_token.span.open();
-        for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper) {
-            if matches!(input, FnArg::Typed(typed) if types::may_be_mutable_reference(&typed.ty)) {
-                text = sexp::list("ascribe-variable", at, [k.to_string(), sexp::quoted(types::OPAQUE_PARAMETER), text]);
-            }
-        }
-        if let ReturnType::Type(_, ty) = &sig.output {
-            text = self.ascribe(ty, at, text);
-        }
-        for (k, (name, input)) in names.iter().zip(&sig.inputs).enumerate().rev() {
-            let FnArg::Typed(typed) = input else { continue };
-            let variable = if name == "_" { k.to_string() } else { name.clone() };
-            text = self.ascribe_variable(&variable, &typed.ty, at, text);
-        }
-        text
-    }
-
-    /// The names of the parameters; they enter the scope.
-    fn parameters(&mut self, sig: &Signature) -> Vec<String> {
-        let mut names = vec![];
-        if let Some(word) = &sig.asyncness {
-            self.errors.add(word, "`async` and `await` are outside the subset", "delete it: there is nothing to wait for");
-        }
-        for input in &sig.inputs {
-            let (name, variable) = match input {
-                FnArg::Receiver(receiver) => {
-                    if receiver.mutability.is_some() || matches!(receiver.kind, ReceiverKind::Reference(_, _, Some(_))) {
-                        self.errors.add(receiver, "a method that changes `self` is not pure", "write `&self`");
-                    }
-                    ("self".to_string(), Variable::Value)
-                }
-                FnArg::Typed(typed) => (self.parameter_name(&typed.pat), self.parameter_kind(&typed.pat, &typed.ty)),
-            };
-            if name != "_" && names.contains(&name) {
-                self.errors.add(input, format!("`{name}` is bound twice"), "give one of the two another name");
-            }
-            self.scope.push((name.clone(), variable));
-            names.push(name);
-        }
-        names
-    }
-
-    fn parameter_name(&mut self, pat: &Pat) -> String {
-        match pat {
-            Pat::Wild(_) => "_".to_string(),
-            Pat::Ident(ident) if ident.subpat.is_none() && ident.by_ref.is_none() => self.variable_name(&ident.ident),
-            other => {
-                let help = "give it a name and write `let (a, b) = name;` in the body";
-                self.errors.add(other, "a pattern as a parameter is outside the subset", help);
-                "_".to_string()
-            }
-        }
-    }
-
-    fn parameter_kind(&mut self, pat: &Pat, ty: &Type) -> Variable {
-        let mutable = matches!(pat, Pat::Ident(ident) if ident.mutability.is_some());
-        match ty {
-            Type::Paren(ty) => self.parameter_kind(pat, &ty.elem),
-            Type::Group(ty) => self.parameter_kind(pat, &ty.elem),
-            Type::Reference(reference) if reference.mutability.is_some() => {
-                if self.rules.item != Item::Round {
-                    self.errors.add(ty, "a function that changes its argument is not pure", "take `&T` and return the new value");
-                }
-                if self.rules.item == Item::Round { Variable::Reference } else { Variable::Unknown }
-            }
-            _ if mutable => Variable::Place,
-            _ => Variable::Value,
         }
     }
 

@@ -5,12 +5,13 @@
 //! that makes rustc compare.
 
 use crate::lower::Lowered;
-use crate::lower::names::{Name, classify, constructor};
-use crate::lower::types::{CONTAINERS, INTEGERS, has_name, single};
+use crate::lower::names::{self, Name, Standard, classify, constructor};
+use crate::lower::types::{CONTAINERS, DECIDED_BY_RESULT, INTEGERS, collection, has_name, single};
 use quote::ToTokens;
 use syn::ext::IdentExt;
+use syn::parse::ParseStream;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature};
+use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature, Token};
 
 pub use crate::lower::names::Constructor;
 
@@ -40,12 +41,23 @@ pub struct Mentions {
     pub methods: Vec<(Ident, usize)>,
     /// The functions that are called as `Self::name(..)`.
     pub associated: Vec<Ident>,
+    /// The names in camel case that are a whole pattern. Without a variant of that name in scope, each would be a variable.
+    pub bare_patterns: Vec<Ident>,
+    /// The types in `T::default()`.
+    pub defaulted: Vec<Path>,
+    /// The functions of the standard library that are called, each with its path below `std`.
+    pub standard: Vec<(Path, &'static str)>,
+    /// The macros that are called.
+    pub macros: Vec<Path>,
+    /// Whether a function has an operation that takes its meaning from a written type.
+    has_typed_operation: bool,
 }
 
 impl Mentions {
     /// The mentions in the functions of `item` whose lowered forms are among `texts`.
     pub fn of<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>) -> Mentions {
-        let lowered = texts.into_iter().filter(|f| f.errors == 0).filter_map(|f| f.text.strip_prefix("(fn ")?.split(' ').next());
+        let lowered =
+            texts.into_iter().filter(|f| f.errors == 0).filter_map(|f| f.text.strip_prefix("(fn ")?.split(' ').next()?.rsplit(':').next());
         let mut collector = Collector { lowered: lowered.collect(), parameters: vec![], is_refutable: false, found: Mentions::default() };
         match item {
             Owner::Impl(item) => {
@@ -70,11 +82,16 @@ impl Mentions {
     pub fn built_in_types(&self) -> impl Iterator<Item = &Ident> {
         let is_relied_on = |path: &&Path| match single(path).as_deref() {
             Some(name) if self.type_parameters.iter().any(|p| p == name) => false,
-            Some(name) if CONTAINERS.contains(&name) => has_name(path.to_token_stream(), &INTEGERS),
+            Some(name) if CONTAINERS.contains(&name) => self.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS),
             Some(name) => name == "bool" || INTEGERS.contains(&name),
             None => false,
         };
         self.types.iter().filter(is_relied_on).map(|path| &path.segments[0].ident)
+    }
+
+    /// The types that are spelled like `Vec<T>`, `BTreeSet<T>` or `BTreeMap<K, V>`, each with that name.
+    pub fn collections(&self) -> impl Iterator<Item = (&Path, &'static str)> {
+        self.types.iter().filter_map(|path| Some((path, collection(path)?)))
     }
 }
 
@@ -109,13 +126,17 @@ impl Collector<'_> {
             return;
         }
         self.type_parameters(&sig.generics);
+        self.found.has_typed_operation |= has_name(body.to_token_stream(), &DECIDED_BY_RESULT);
         self.parameters.clear();
         for input in &sig.inputs {
             let FnArg::Typed(typed) = input else { continue };
             if let Pat::Ident(name) = &*typed.pat {
                 self.parameters.push(name.ident.unraw());
+                self.found.other_bindings.push(name.ident.clone());
+                self.visit_type(&typed.ty);
+            } else {
+                self.visit_pat_type(typed);
             }
-            self.visit_pat_type(typed);
         }
         self.visit_return_type(&sig.output);
         self.visit_block(body);
@@ -134,6 +155,40 @@ impl Collector<'_> {
         self.found.complete_patterns.extend(all_fields.map(|count| (path.clone(), count)));
     }
 
+    /// A path that is a value or a function.
+    fn path(&mut self, e: &syn::ExprPath) {
+        match (names::standard(e), classify(e)) {
+            (Some(Standard::Function(name)), _) => self.found.standard.push((names::without_arguments(&e.path), name)),
+            (Some(Standard::OfInteger(..)), _) => {
+                self.found.types.push(names::parent(&e.path));
+                self.found.suffixes.push(e.path.segments[0].ident.clone());
+            }
+            (Some(Standard::Default), Name::Associated(owner, _)) if owner != "Default" => {
+                self.found.defaulted.push(names::parent(&e.path))
+            }
+            (Some(Standard::Default), Name::Associated(..)) => self.found.standard.push((e.path.clone(), "default::Default::default")),
+            (_, Name::Some | Name::None | Name::Variant(_) | Name::Struct(_)) => self.constructor(&e.path),
+            (_, Name::Own(_)) => self.found.associated.extend(e.path.segments.last().map(|s| s.ident.clone())),
+            _ => {}
+        }
+    }
+
+    /// The arguments of `matches!`, or the first `count` of another macro, which are expressions.
+    fn arguments(&mut self, input: ParseStream<'_>, count: usize, has_pattern: bool) -> syn::Result<()> {
+        for _ in (0..count).take_while(|_| !input.is_empty()) {
+            self.visit_expr(&input.parse()?);
+            input.parse::<Option<Token![,]>>()?;
+            input.parse::<Option<Token![;]>>()?;
+            if has_pattern && !input.is_empty() {
+                self.refutable(&Pat::parse_multi_with_leading_vert(input)?);
+                input.parse::<Option<Token![if]>>()?;
+                input.parse::<Option<Token![,]>>()?;
+                return self.arguments(input, 1, false);
+            }
+        }
+        Ok(())
+    }
+
     fn refutable(&mut self, pattern: &Pat) {
         self.is_refutable = true;
         self.visit_pat(pattern);
@@ -146,11 +201,7 @@ impl<'ast> Visit<'ast> for Collector<'_> {
 
     fn visit_expr(&mut self, e: &'ast Expr) {
         match e {
-            Expr::Path(path) if !self.is_parameter(&path.path) => match classify(path) {
-                Name::Some | Name::None | Name::Variant(_) | Name::Struct(_) => self.constructor(&path.path),
-                Name::Own(_) => self.found.associated.extend(path.path.segments.last().map(|s| s.ident.clone())),
-                _ => {}
-            },
+            Expr::Path(path) if !self.is_parameter(&path.path) => self.path(path),
             Expr::Struct(e) => self.constructor(&e.path),
             Expr::MethodCall(e) => self.found.methods.push((e.method.clone(), e.args.len())),
             Expr::Let(e) => {
@@ -169,6 +220,27 @@ impl<'ast> Visit<'ast> for Collector<'_> {
         visit::visit_expr(self, e);
     }
 
+    fn visit_macro(&mut self, call: &'ast syn::Macro) {
+        self.found.macros.push(call.path.clone());
+        let name = names::segments(&call.path).pop().unwrap_or_default();
+        // The text has no messages.
+        let count = match name.as_str() {
+            "panic" | "unreachable" | "todo" | "unimplemented" => 0,
+            "assert" | "debug_assert" => 1,
+            "assert_eq" | "assert_ne" | "debug_assert_eq" | "debug_assert_ne" => 2,
+            _ => usize::MAX,
+        };
+        // What does not parse is part of a message, or an error of lowering.
+        call.parse_body_with(|input: ParseStream<'_>| self.arguments(input, count, name == "matches")).ok();
+    }
+
+    fn visit_local(&mut self, local: &'ast syn::Local) {
+        let Some(syn::LocalInit { expr, diverge: Some((_, otherwise)), .. }) = &local.init else { return visit::visit_local(self, local) };
+        self.refutable(&local.pat);
+        self.visit_expr(expr);
+        self.visit_expr(otherwise);
+    }
+
     fn visit_arm(&mut self, arm: &'ast syn::Arm) {
         match &arm.pat {
             Pat::Guard(guarded) => {
@@ -183,6 +255,12 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_pat(&mut self, pattern: &'ast Pat) {
         match pattern {
             Pat::Ident(name) if name.ident.unraw() == "None" => self.constructor(&name.ident.clone().into()),
+            Pat::Ident(name) if names::constant(&name.ident.unraw().to_string()) => {}
+            Pat::Path(e) if matches!(classify(e), Name::Constant(_) | Name::Own(_)) => self.path(e),
+            Pat::Ident(name) if name.ident.unraw().to_string().starts_with(char::is_uppercase) => {
+                self.found.bare_patterns.push(name.ident.clone());
+                self.pattern(&name.ident.clone().into(), Some(0));
+            }
             Pat::Ident(name) if self.is_refutable => self.found.refutable_bindings.push(name.ident.clone()),
             Pat::Ident(name) => self.found.other_bindings.push(name.ident.clone()),
             Pat::Path(pattern) => self.pattern(&pattern.path, Some(0)),

@@ -99,15 +99,28 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
     fits
 }
 
-/// A function of the user must not be called like one of the language: the text could not tell them apart.
+/// A function of the user must not be called like one of the language, nor a method like one that every value has: the text could not
+/// tell them apart.
 pub fn free_name(ident: &Ident, method: bool, errors: &mut Errors) {
     let name = ident.unraw().to_string();
     let taken = match method {
-        true => builtins::method(&name).is_some() || builtins::ERASED.contains(&name.as_str()),
+        true => ["min", "max", "join", "leq"].iter().chain(builtins::ERASED).any(|taken| *taken == name),
         false => builtins::function(&name).is_some(),
     };
     if taken {
         errors.add(ident, format!("`{name}` is a name of the language"), "choose another name");
+    }
+}
+
+/// Reports a function of a `#[pure] impl` if a call of it could be taken, by rustc or by the text, for one of a standard trait.
+pub(crate) fn member_name(sig: &Signature, errors: &mut Errors) {
+    const OF_EVERY_VALUE: [&str; 9] = ["min", "max", "clamp", "into", "try_into", "to_owned", "clone_from", "borrow_mut", "expect"];
+    const COMPARISONS: [&str; 8] = ["eq", "ne", "lt", "le", "gt", "ge", "cmp", "partial_cmp"];
+    let name = sig.ident.unraw().to_string();
+    if name == "default" {
+        errors.add(&sig.ident, "`default` is a function of the trait `Default`", "move it into `#[pure] impl Default for ..`");
+    } else if sig.receiver().is_some() && OF_EVERY_VALUE.iter().chain(&COMPARISONS).chain(builtins::ERASED).any(|taken| *taken == name) {
+        errors.add(&sig.ident, format!("`{name}` is a method of the standard library"), "choose another name");
     }
 }
 

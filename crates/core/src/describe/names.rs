@@ -1,10 +1,11 @@
 //! The IR refers to types, rounds and functions by their names without a path. These checks make sure that each name has one meaning, and
 //! that every mark refers to something that the tools look at.
 
-use super::{DescribeError, anywhere, place};
+use super::DescribeError;
+use super::pool::{anywhere, place};
 use crate::datum::Sort;
 use crate::ir::sorts::SortError;
-use crate::ir::{Algorithm, Boundary, Function, Round, SpecKind, SpecText};
+use crate::ir::{Algorithm, Boundary, Function, Pos, Round, SpecKind, SpecText};
 use std::collections::BTreeMap;
 
 /// The first of these faults in an algorithm.
@@ -16,10 +17,16 @@ pub fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
 
 /// An error at a function.
 pub fn error(function: &Function, message: String) -> DescribeError {
-    DescribeError::Sort(SortError { function: function.name.clone(), at: place(function), message })
+    error_at(&function.name, place(function), message)
 }
 
-fn types(algorithm: &Algorithm) -> Result<(), DescribeError> {
+/// An error at a place in a function.
+pub fn error_at(function: &str, at: Pos, message: String) -> DescribeError {
+    DescribeError::Sort(SortError { function: function.to_string(), at, message })
+}
+
+/// The structs and enums of an algorithm, by their names.
+pub fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeError> {
     let mut pending = vec![&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
     pending.extend(algorithm.rounds.iter().map(|round| &round.message));
     let mut known: BTreeMap<&str, &Sort> = BTreeMap::new();
@@ -33,13 +40,14 @@ fn types(algorithm: &Algorithm) -> Result<(), DescribeError> {
             _ => {}
         }
         if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
+            && sort.as_btree().is_none()
             && known.insert(name, sort).is_some_and(|other| other != sort)
         {
             let help = "give each its own name, and use a generic type with one list of arguments only";
             return Err(error(&algorithm.init, format!("two different types are called `{name}`; {help}")));
         }
     }
-    Ok(())
+    Ok(known)
 }
 
 /// A round may occur twice in a phase, but two different rounds need two names.

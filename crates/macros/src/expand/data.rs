@@ -3,6 +3,7 @@
 //! The bytes of a struct are those of its fields in order; an enum starts with one byte, the number of the variant.
 
 use super::derive::{Derive, Parts, part, standard};
+use super::members;
 use heardof_syntax::Errors;
 use heardof_syntax::items::{Shape, Variant};
 use proc_macro2::TokenStream;
@@ -17,21 +18,21 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         Ok(input) => input,
         Err(error) => return error.into_compile_error(),
     };
-    let data = Shape::new(&input, &mut errors).map(|shape| implement(&shape));
+    let data = Shape::new(&input, &mut errors).map(|shape| implement(&shape, &input));
     let errors = errors.into_tokens();
     quote!(#data #errors)
 }
 
 /// Everything that `derive(Data)` implements.
-pub fn implement(shape: &Shape) -> TokenStream {
+pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
-    let declare = declare(shape);
+    let (declare, members) = (declare(shape), members::declare(shape, input));
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
             fn sort() -> ::heardof::__private::Sort { #sort }
-            fn declare(__declarations: &mut ::heardof::__private::Declarations) { #declare }
+            fn declare(__declarations: &mut ::heardof::__private::Declarations) { #members #declare }
             fn to_datum(&self) -> ::heardof::__private::Datum { #to_datum }
             fn from_datum(__datum: &::heardof::__private::Datum) -> ::heardof::__private::std::option::Option<Self> { #from_datum }
             fn visit(&self, __f: &mut dyn ::heardof::__private::std::ops::FnMut(&dyn ::heardof::__private::std::any::Any)) { #visit }

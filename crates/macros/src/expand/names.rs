@@ -20,19 +20,14 @@ pub fn checks<'a>(item: Owner<'_>, texts: impl IntoIterator<Item = &'a Lowered>,
     let bindings = mentions.refutable_bindings.iter().map(|name| quote!(match () { #name @ () => #name }));
     let constructors = mentions.constructors.iter().filter_map(|(path, meaning)| constructor(path, meaning));
     let mut seen = BTreeSet::new();
-    let checks = bindings.chain(constructors).chain(mentions.built_in_types().map(built_in_type));
+    // Without a variant of its name in scope, such a pattern would be a variable.
+    let variants = mentions.bare_patterns.iter().map(|name| quote!({ #[allow(unused_imports)] use #name as _; }));
+    let collections = mentions.collections().map(|(path, name)| collection(path, name));
+    let standard = mentions.standard.iter().map(|(path, name)| standard(path, name));
+    let checks = bindings.chain(constructors).chain(mentions.built_in_types().map(built_in_type)).chain(variants).chain(collections);
+    let checks = checks.chain(standard).chain(mentions.macros.iter().filter_map(standard_macro));
     let checks: Vec<TokenStream> = checks.filter(|check| seen.insert(check.to_string())).collect();
     if checks.is_empty() { TokenStream::new() } else { quote!(const _: () = { #(#checks;)* };) }
-}
-
-/// Checks that the methods which a specification calls, and which are neither built in nor its own, are those of its only problem.
-pub fn methods_are_of_problem<'a>(problem: &Path, item: &ItemImpl, texts: impl IntoIterator<Item = &'a Lowered>) -> TokenStream {
-    let is_own = |name: &Ident| item.items.iter().any(|member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == name.unraw()));
-    let is_built_in = |name: &str| builtins::method(name).is_some() || builtins::ERASED.contains(&name);
-    let mut seen = BTreeSet::new();
-    let methods = Mentions::of(Owner::Impl(item), texts).methods.into_iter().map(|(name, _)| name);
-    let methods = methods.filter(|name| !is_own(name) && !is_built_in(&name.unraw().to_string()) && seen.insert(name.to_string()));
-    methods.map(|name| is_of_problem(problem, &name)).collect()
 }
 
 /// Checks that the state has no inherent function that hides this function of a problem.
@@ -84,6 +79,34 @@ fn built_in_type(written: &Ident) -> TokenStream {
     same_type(&quote!(#ours #arguments), &quote!(#written #arguments), written.span())
 }
 
+/// Checks that a type which is spelled like a collection of the standard library is one.
+fn collection(written: &Path, name: &str) -> TokenStream {
+    let mut written = written.clone();
+    written.segments.iter_mut().for_each(|segment| segment.arguments = PathArguments::None);
+    let (ours, arguments) = match name {
+        "Vec" => (quote!(vec::Vec), quote!(<()>)),
+        "BTreeSet" => (quote!(collections::BTreeSet), quote!(<()>)),
+        _ => (quote!(collections::BTreeMap), quote!(<(), ()>)),
+    };
+    let at = written.segments.last().map_or_else(Span::call_site, |last| last.ident.span());
+    same_type(&quote!(::heardof::__private::std::#ours #arguments), &quote!(#written #arguments), at)
+}
+
+/// Checks that `written` is the function of the standard library with the path `name`.
+fn standard(written: &Path, name: &str) -> TokenStream {
+    let (private, ours) = (quote!(::heardof::__private), name.parse::<TokenStream>().unwrap_or_default());
+    match name {
+        "default::Default::default" => quote!(let _ = || #private::same(<() as #private::std::default::Default>::default, #written)),
+        _ => quote!(let _ = || #private::same(#private::std::#ours::<()>, #written::<()>)),
+    }
+}
+
+/// Checks that a macro is that of the standard library: rustc finds a name ambiguous if a glob import hides another macro.
+fn standard_macro(written: &Path) -> Option<TokenStream> {
+    let name = written.get_ident()?;
+    Some(quote!(#[allow(unused_imports)] { use ::heardof::__private::macros::*; use #name as _; }))
+}
+
 fn same_type(ours: &TokenStream, written: &dyn ToTokens, at: Span) -> TokenStream {
     let at = Span::call_site().located_at(at);
     let marker = quote_spanned!(at=> ::heardof::__private::std::marker::PhantomData);
@@ -98,9 +121,14 @@ pub fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
     let start = path.leading_colon;
     let (written, ours) = match name {
         "each" => return None,
-        "implies" | "Phase::new" => (quote!(#path), name.parse::<TokenStream>().ok()?),
+        "implies" | "Phase::new" | "Pid::new" => (quote!(#path), name.parse::<TokenStream>().ok()?),
         "Set::new" | "Set::of" => (quote_spanned!(span=> #start #owner<()>::new), quote!(Set::<()>::new)),
         "Map::new" | "Map::on" => (quote_spanned!(span=> #start #owner<(), ()>::new), quote!(Map::<(), ()>::new)),
+        function if function.contains("::") => {
+            let owner = Path { leading_colon: start, segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect() };
+            let check = collection(&owner, function.split("::").next()?);
+            return Some(quote!(#check;));
+        }
         function => {
             let function = Ident::new(function, span);
             (quote_spanned!(span=> #path::<()>), quote!(#function::<()>))

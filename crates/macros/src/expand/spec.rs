@@ -21,10 +21,6 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             register(m, None, &quote_spanned!(function.span()=> Self::#function), errors)
         });
         let specs = specs_body(&problems, registered);
-        let of_problem = match problems.as_slice() {
-            [problem] if errors.is_empty() => names::methods_are_of_problem(problem, &item, marked.iter().map(|m| &m.text).chain(&helpers)),
-            _ => TokenStream::new(),
-        };
         let checks = names::checks(Owner::Impl(&item), marked.iter().map(|m| &m.text).chain(&helpers), errors);
         let helpers = (!helpers.is_empty()).then(|| source(&helpers, errors));
         let methods = problems.iter().map(|problem| {
@@ -40,7 +36,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             #checks
             #[automatically_derived]
             impl #generics ::heardof::__private::Specified for #ty #bounds {
-                fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #of_problem #specs }
+                fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #specs }
                 fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::std::vec![#(#sources),*] }
                 fn problems() -> ::heardof::__private::std::vec::Vec<&'static str> { ::heardof::__private::std::vec![#(#names),*] }
                 fn heardof_text() -> ::heardof::__private::std::option::Option<::heardof::__private::Algorithm> {

@@ -26,7 +26,7 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })
     });
-    let data = data::implement(shape);
+    let data = data::implement(shape, &input);
     let errors = errors.into_tokens();
     let state = implement(
         shape,

@@ -57,7 +57,7 @@ fn is_in(content: &Content, name: &str, space: Space) -> bool {
         }
         (Content::Type(_) | Content::Alias(_) | Content::Problem(_) | Content::Trait, Space::Type) => true,
         (Content::Type(item), Space::Value) => item.is_constructor,
-        (Content::Helper(_) | Content::Function | Content::Constant, Space::Value) => true,
+        (Content::Helper(_) | Content::Function | Content::Constant(_), Space::Value) => true,
         (Content::Other, _) => space != Space::Attribute,
         _ => false,
     }
@@ -77,7 +77,7 @@ impl World<'_> {
         Some(meaning.found)
     }
 
-    /// The name of the built-in type that a path means: a primitive type, `Option`, `String`, or a type of the language.
+    /// The name of the built-in type that a path means: a primitive type, `Option`, `String`, a collection, or a type of the language.
     pub fn built_in_name(&self, module: usize, path: &Path) -> Option<String> {
         let is_primitive = |name: &str| name == "bool" || INTEGERS.contains(&name) || OTHER_NUMBERS.contains(&name);
         let (name, is_single) = (last_name(path), path.leading_colon.is_none() && path.segments.len() == 1);
@@ -85,11 +85,14 @@ impl World<'_> {
             Some(Found::Word(word)) => Some(word.to_string()),
             Some(Found::Standard("option::Option")) => Some("Option".to_string()),
             Some(Found::Standard("string::String")) => Some("String".to_string()),
+            Some(Found::Standard("vec::Vec")) => Some("Vec".to_string()),
+            Some(Found::Standard("collections::BTreeSet" | "collections::btree_set::BTreeSet")) => Some("BTreeSet".to_string()),
+            Some(Found::Standard("collections::BTreeMap" | "collections::btree_map::BTreeMap")) => Some("BTreeMap".to_string()),
             Some(Found::Standard(found)) if is_single && found == name => is_primitive(found).then_some(name),
             Some(Found::Standard(found)) => found.strip_prefix("primitive::").filter(|name| is_primitive(name)).map(str::to_string),
             // A module does not shadow a primitive type.
             Some(Found::Module(_)) => (is_single && is_primitive(&name)).then_some(name),
-            None => (is_single && (is_primitive(&name) || name == "Option" || name == "String")).then_some(name),
+            None => (is_single && (is_primitive(&name) || matches!(name.as_str(), "Option" | "String" | "Vec"))).then_some(name),
             Some(_) => None,
         }
     }
@@ -209,6 +212,9 @@ impl World<'_> {
                             Some((meaning, is_visible)) => found.extend(is_visible.then_some(meaning)),
                             None => pending.push((viewer, inside)),
                         }
+                    }
+                    Some(Found::Standard("collections")) if space == Space::Type && matches!(name, "BTreeSet" | "BTreeMap") => {
+                        found.push(Found::Standard(interned(&format!("collections::{name}"))).into());
                     }
                     Some(owner) if space != Space::Attribute => found.extend(self.variant(owner, name).map(Meaning::from)),
                     _ => {}

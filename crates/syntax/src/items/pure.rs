@@ -11,7 +11,7 @@ use syn::ext::IdentExt;
 use syn::visit::Visit;
 use syn::{FnArg, Ident, ImplItem, Item, ItemFn, ItemImpl, Path};
 
-const HELP: &str = "write it above a function, or above `impl Problem for State { .. }`";
+const HELP: &str = "write it above a function, a constant, `impl Type { .. }`, or `impl Problem for State { .. }`";
 
 /// What `#[pure]` stands on.
 pub enum Pure {
@@ -41,7 +41,7 @@ pub struct Methods {
     pub functions: Vec<Lowered>,
 }
 
-/// Reads the item below `#[pure]`.
+/// Reads the function or the methods of a problem below `#[pure]`. [`Members`](super::Members) has the other items.
 pub fn pure(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Pure> {
     valid::no_arguments("pure", args, errors);
     match item {
@@ -54,11 +54,11 @@ pub fn pure(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Pure> {
     }
 }
 
-fn helper(mut item: ItemFn, errors: &mut Errors) -> Helper {
+pub(super) fn helper(mut item: ItemFn, errors: &mut Errors) -> Helper {
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_fn(&item);
     if let Some(FnArg::Receiver(receiver)) = item.sig.inputs.first() {
-        let help = "write a free function, or put the method without a mark into the `#[spec]` block";
+        let help = "write `#[pure]` above the whole `impl`";
         errors.add(receiver, "`#[pure]` is for free functions", help);
     }
     KnownAttributes::new(native.is_none().then(|| item.sig.ident.clone()).into_iter().collect(), errors).visit_item_fn(&item);
@@ -71,7 +71,7 @@ fn methods(mut item: ItemImpl, errors: &mut Errors) -> Read<Pure> {
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
     let Some((problem, _)) = item.trait_.clone() else {
-        errors.add(&item.self_ty, "`#[pure]` does not belong on an inherent `impl`", "write `#[spec]`; its unmarked functions are pure");
+        errors.add(&item.self_ty, "this is not the `impl` of a problem", "write `impl Problem for State`");
         return Err(Box::new(Item::Impl(item)));
     };
     if problem.segments.last().is_some_and(|s| s.ident == "Then") {

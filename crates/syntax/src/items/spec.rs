@@ -4,7 +4,7 @@
 
 use super::{Read, standard, wrong_item};
 use crate::errors::Errors;
-use crate::lower::{self, Item as Place, Lowered, Rules, Sibling};
+use crate::lower::{self, Item as Place, Lowered, Outer, Rules, Sibling};
 use crate::parse::attrs::{KnownAttributes, NoCfg, doc, take_native};
 use crate::parse::marks::{Mark, Taken, take_mark};
 use crate::valid;
@@ -15,8 +15,7 @@ use syn::parse::Parser;
 use syn::punctuated::Punctuated;
 use syn::visit::Visit;
 use syn::{
-    Attribute, Block, Generics, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token, TraitItem, Type, TypeParamBound,
-    WherePredicate,
+    Attribute, Block, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token, TraitItem, Type, TypeParamBound, WherePredicate,
 };
 
 const SPEC: &str = "write it above `impl State { .. }`, with the problems solved: `#[spec(Consensus)]`";
@@ -124,7 +123,7 @@ pub fn spec(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Spec> {
     for part in parts.iter().filter(|p| !p.marked) {
         valid::free_name(&part.sig.ident, part.sig.receiver().is_some(), errors);
     }
-    let texts = texts(&item.generics, &parts, |_| true, &rules, errors);
+    let texts = texts(Outer { generics: &item.generics, ty: Some(&item.self_ty) }, &parts, |_| true, &rules, errors);
     let calls: Vec<(Ident, Vec<String>)> =
         parts.iter().zip(&texts).filter(|(p, _)| !p.marked).map(|(p, t)| (p.sig.ident.clone(), t.calls.clone())).collect();
     valid::no_cycles(&calls, errors);
@@ -142,10 +141,10 @@ fn problems(args: &TokenStream, errors: &mut Errors) -> Vec<Path> {
     }
 }
 
-fn texts(generics: &Generics, parts: &[Part], wanted: impl Fn(&Part) -> bool, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
+fn texts(outer: Outer<'_>, parts: &[Part], wanted: impl Fn(&Part) -> bool, rules: &Rules, errors: &mut Errors) -> Vec<Lowered> {
     let text = |p: &Part| {
         let body = p.body.as_ref().filter(|_| wanted(p));
-        body.map(|b| lower::member(generics, &p.sig, b, p.native.as_deref(), rules, errors)).unwrap_or_default()
+        body.map(|b| lower::member(outer, &p.sig, b, p.native.as_deref(), rules, errors)).unwrap_or_default()
     };
     parts.iter().map(text).collect()
 }
@@ -197,7 +196,7 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         errors.add(member, "the tools cannot read this member of a problem", "write the code that it expands to");
     }
     let rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
-    let texts = texts(&item.generics, &parts, |p| p.marked, &rules, errors);
+    let texts = texts(Outer { generics: &item.generics, ty: None }, &parts, |p| p.marked, &rules, errors);
     let (marked, _) = sorted(parts, texts);
     Ok(Problem { item, marked })
 }

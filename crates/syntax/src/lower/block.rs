@@ -92,7 +92,7 @@ impl Lower<'_> {
         }
     }
 
-    fn try_place(&mut self, e: &Expr) -> Result<String, (String, String)> {
+    pub(super) fn try_place(&mut self, e: &Expr) -> Result<String, (String, String)> {
         match strip(e) {
             Expr::Field(e) => {
                 let base = self.try_place(&e.base)?;

@@ -1,30 +1,15 @@
 //! Calls: functions of the language, `#[pure]` helpers and constructors.
 
 use super::expr::strip;
-use super::names::{Name, classify};
-use super::types::{MUTABLE_ARGUMENT, ascribed};
+use super::names::{self, Name, classify, hidden_member, hidden_name, without_arguments};
+use super::types::{MUTABLE_ARGUMENT, UNASSIGNABLE_ARGUMENT, ascribed};
 use super::{HOLE, Item, Lower, Sibling, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, plain};
 use proc_macro2::Span;
-use quote::format_ident;
-use syn::ext::IdentExt;
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprCall, ExprPath, Path, PathArguments, Token};
-
-/// The hidden function that knows the text of the helper `name`.
-pub fn hidden_name(name: &syn::Ident) -> syn::Ident {
-    format_ident!("__heardof_pure_{}", name.unraw(), span = name.span())
-}
-
-fn without_arguments(path: &Path) -> Path {
-    let mut path = path.clone();
-    for segment in &mut path.segments {
-        segment.arguments = PathArguments::None;
-    }
-    path
-}
+use syn::{Expr, ExprCall, ExprPath, Path, Token};
 
 /// `match message { Some(v) => broadcast(v), None => silent() }`: the text has no word of its own for it.
 fn broadcast_some(message: &str, at: Span) -> String {
@@ -50,6 +35,10 @@ impl Lower<'_> {
             self.errors.add(path, format!("a call of the variable `{variable}` is outside the subset"), "make it a `#[pure] fn`");
             return HOLE.to_string();
         }
+        let is_sibling = matches!(classify(path), Name::Own(name) if self.rules.siblings.contains_key(&name));
+        if let Some(function) = names::standard(path).filter(|_| !is_sibling) {
+            return self.standard_call(e, path, function);
+        }
         match classify(path) {
             Name::Some => {
                 let value = list("variant", at, ["Some".to_string(), self.positional(&e.args)]);
@@ -59,7 +48,10 @@ impl Lower<'_> {
             Name::Struct(name) => list("struct", at, [name, self.positional(&e.args)]),
             Name::Builtin(name) => self.builtin_call(e, path, &name),
             Name::Own(name) => self.own_call(e, path, &name),
-            Name::Helper(name) => self.helper_call(e, path, &name),
+            Name::Helper(_) => self.helper_call(e, path),
+            Name::Associated(owner, name) if self.is_users(&owner) && !builtins::COMPOSITION.contains(&name.as_str()) => {
+                self.helper_call(e, path)
+            }
             other => {
                 let (message, help) = reject::callee(&other);
                 self.errors.add(&e.func, message, help);
@@ -77,12 +69,17 @@ impl Lower<'_> {
         named(args.iter().enumerate().map(|(k, e)| (k.to_string(), self.value(e))).collect::<Vec<_>>())
     }
 
-    fn builtin_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
-        let written = without_arguments(&path.path);
+    /// Records that the text takes `path` for the built-in function `name`.
+    fn rely_on(&mut self, path: &Path, name: &str) {
+        let written = without_arguments(path);
         if self.builtins.iter().all(|(known, _)| *known != written) {
             self.builtins.push((written, name.to_string()));
         }
-        let shape = builtins::function(name).unwrap_or_default();
+    }
+
+    fn builtin_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
+        self.rely_on(&path.path, name);
+        let shape = names::shape(name).unwrap_or_default();
         let parts = match (shape, e.args.first().map(strip)) {
             ("[..]", Some(Expr::Array(array))) if e.args.len() == 1 => array.elems.iter().map(|e| self.value(e)).collect(),
             ("[..]", _) => {
@@ -102,7 +99,7 @@ impl Lower<'_> {
         ascribed(&ty, e.func.span(), call)
     }
 
-    /// `Self::f(..)`: an unmarked function of the same block.
+    /// `Self::f(..)`: an unmarked function of the same block, or a function of a `#[pure] impl`.
     fn own_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         match self.rules.siblings.get(name) {
             Some(Sibling::Function) => self.calls.push(name.to_string()),
@@ -117,40 +114,72 @@ impl Lower<'_> {
                 let (message, help) = reject::composition();
                 self.errors.add(&e.func, message, help);
             }
+            None if self.owner.is_some() => return self.helper_call(e, path),
             None => {
-                let help = match self.rules.item {
-                    Item::Spec => format!("write it into this `#[spec]` block without a mark, or as a `#[pure] fn {name}(..)`"),
-                    _ => format!("write a `#[pure] fn {name}(..)` and call it without `Self::`"),
-                };
+                let help = format!("write a `#[pure] fn {name}(..)` and call it without `Self::`");
                 self.errors.add(&e.func, format!("`Self::{name}` is not known here"), help);
             }
         }
         self.user_call(e, path, name)
     }
 
-    /// `f(..)`, `module::f(..)`: a `#[pure]` helper, whose text its hidden twin knows.
-    fn helper_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
-        if self.rules.item == Item::Helper && name == self.own && path.path.segments.len() == 1 {
-            let help = format!("express it with `all`, `any`, `count`, `map` or a quantifier, or {NATIVE}");
-            self.errors.add(&e.func, "recursion is outside the subset", help);
+    /// `f(..)`, `module::f(..)`, `Type::f(..)`
+    fn helper_call(&mut self, e: &ExprCall, path: &ExprPath) -> String {
+        let name = self.helper(&path.path);
+        self.user_call(e, path, &name)
+    }
+
+    /// The name in the text of the `#[pure]` function or constant at `path`. Its hidden twin, which knows its text, is recorded.
+    pub(super) fn helper(&mut self, path: &Path) -> String {
+        let mut hidden = without_arguments(&self.owner_of(path));
+        let Some(last) = path.segments.last().map(|last| &last.ident) else { return String::new() };
+        let (name, twin) = match hidden.segments.last().filter(|_| names::is_type(&hidden)) {
+            Some(owner) => (format!("{}::{}", self.name(&owner.ident), self.name(last)), hidden_member(&owner.ident, last)),
+            None => (self.name(last), hidden_name(last)),
+        };
+        if self.rules.item == Item::Helper && name == self.own && path.segments.len() == name.split("::").count() {
+            let help = format!("express it with a `for` loop, `all`, `any`, `count` or a quantifier, or {NATIVE}");
+            self.errors.add(path, "recursion is outside the subset", help);
         }
-        let mut hidden = without_arguments(&path.path);
-        if let Some(last) = hidden.segments.last_mut() {
-            last.ident = hidden_name(&last.ident);
-        }
+        hidden.segments.push(twin.into());
         if !self.helpers.contains(&hidden) {
             self.helpers.push(hidden);
         }
-        self.user_call(e, path, name)
+        name
+    }
+
+    /// The path without its last segment, and with the type for `Self`.
+    pub(super) fn owner_of(&self, path: &Path) -> Path {
+        let parent = names::parent(path);
+        self.owner.clone().filter(|_| parent.is_ident("Self")).unwrap_or(parent)
+    }
+
+    /// Whether a type of this name can have a `#[pure] impl`.
+    pub(super) fn is_users(&self, name: &str) -> bool {
+        const BUILT_IN: [&str; 14] = [
+            "Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "HashSet", "HashMap", "VecDeque", "Box", "String", "Pid", "Phase", "Ord",
+        ];
+        !BUILT_IN.contains(&name) && !self.type_parameters.iter().any(|parameter| parameter == name)
     }
 
     /// The call of one of the user's functions. Its type arguments may decide the type of any argument, and of the result.
     fn user_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         let (at, ty) = (e.func.span(), self.instantiated(&path.path));
-        let args = self.values(&e.args).into_iter().zip(&e.args).map(|(text, arg)| match self.mutable_reference(arg) {
-            Some(_) => ascribed(&ty, at, ascribed(MUTABLE_ARGUMENT, arg.span(), text)),
-            None => ascribed(&ty, at, text),
-        });
+        let args: Vec<String> = e.args.iter().map(|arg| ascribed(&ty, at, self.user_argument(arg))).collect();
         ascribed(&ty, at, list("call", at, [name.to_string()].into_iter().chain(args)))
+    }
+
+    /// An argument of one of the user's functions or methods. A mutable reference is marked.
+    pub(super) fn user_argument(&mut self, e: &Expr) -> String {
+        match strip(e) {
+            Expr::Reference(reference) if reference.mutability.is_some() => {
+                ascribed(MUTABLE_ARGUMENT, e.span(), self.place(&reference.expr))
+            }
+            _ if self.mutable_reference(e).is_none() => self.read(e),
+            _ => match self.try_place(e) {
+                Ok(place) => ascribed(MUTABLE_ARGUMENT, e.span(), place),
+                Err(_) => ascribed(UNASSIGNABLE_ARGUMENT, e.span(), self.read(e)),
+            },
+        }
     }
 }

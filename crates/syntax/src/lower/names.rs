@@ -4,14 +4,18 @@
 //! |---|---|
 //! | `Some`, `None`, `Option::None` | the variants of `Option` |
 //! | `Progress::Block`, `a::Progress::Block` | a variant |
-//! | `Leader`, `a::Leader` | a struct |
+//! | `Leader`, `a::Leader` | a struct, or an imported variant |
 //! | `broadcast`, `Set::new` | of the language |
 //! | `majority`, `quorum::majority` | a `#[pure]` helper |
+//! | `Entry::new` | a function of a `#[pure] impl` |
 //! | `LIMIT`, `usize::MAX` | a constant |
 
 use super::builtins;
+use super::types::INTEGERS;
+use heardof_builtins::{Builtin, Derived, Parameter};
+use quote::format_ident;
 use syn::ext::IdentExt;
-use syn::{ExprPath, Path};
+use syn::{ExprPath, Ident, Path, PathArguments, Type};
 
 /// What a path stands for.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -53,13 +57,108 @@ pub fn camel(name: &str) -> bool {
 }
 
 /// Whether `name` is written like a constant.
-fn constant(name: &str) -> bool {
+pub fn constant(name: &str) -> bool {
     name.contains(char::is_uppercase) && !name.contains(char::is_lowercase)
 }
 
 /// The segments of a path without arguments.
 pub fn segments(path: &Path) -> Vec<String> {
     path.segments.iter().map(|s| s.ident.unraw().to_string()).collect()
+}
+
+/// The path without type arguments.
+pub fn without_arguments(path: &Path) -> Path {
+    let mut path = path.clone();
+    path.segments.iter_mut().for_each(|segment| segment.arguments = PathArguments::None);
+    path
+}
+
+/// The path of a type, without arguments.
+pub fn path_of(ty: &Type) -> Option<Path> {
+    match ty {
+        Type::Paren(ty) => path_of(&ty.elem),
+        Type::Group(ty) => path_of(&ty.elem),
+        Type::Path(ty) if ty.qself.is_none() => Some(without_arguments(&ty.path)),
+        _ => None,
+    }
+}
+
+/// Whether the last name of a path is written like a type.
+pub fn is_type(path: &Path) -> bool {
+    segments(path).last().is_some_and(|name| name.starts_with(char::is_uppercase))
+}
+
+/// The path without its last segment.
+pub fn parent(path: &Path) -> Path {
+    Path { leading_colon: path.leading_colon, segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect() }
+}
+
+const HIDDEN: &str = "__heardof_pure_";
+
+/// The hidden function that knows the text of the helper `name`.
+pub fn hidden_name(name: &Ident) -> Ident {
+    format_ident!("{HIDDEN}{}", name.unraw(), span = name.span())
+}
+
+/// The hidden function of the type `owner` that knows the text of its member `name`. A call through an alias of the type does not find it.
+pub fn hidden_member(owner: &Ident, name: &Ident) -> Ident {
+    format_ident!("{HIDDEN}{}_of_{}", name.unraw(), owner.unraw(), span = name.span())
+}
+
+/// The path of the helper or the member that a hidden function belongs to.
+pub fn visible_path(hidden: &Path) -> Path {
+    let suffix = segments(&parent(hidden)).pop().filter(|_| is_type(&parent(hidden))).map(|owner| format!("_of_{owner}"));
+    let mut path = hidden.clone();
+    if let Some(last) = path.segments.last_mut() {
+        let name = last.ident.to_string();
+        let name = name.strip_prefix(HIDDEN).unwrap_or(&name);
+        let name = suffix.and_then(|suffix| name.strip_suffix(&suffix)).unwrap_or(name);
+        let is_keyword = syn::parse_str::<Ident>(name).is_err();
+        last.ident = if is_keyword { Ident::new_raw(name, last.ident.span()) } else { Ident::new(name, last.ident.span()) };
+    }
+    path
+}
+
+/// The way to call a function of the language, such as `Vec::new`.
+pub fn shape(name: &str) -> Option<&'static str> {
+    let row = || Builtin::function(name).map(Builtin::signature).or_else(|| Derived::function(name).map(Derived::signature));
+    builtins::function(name).or_else(|| match row()?.parameters {
+        [] => Some(""),
+        [Parameter::Arg(_)] => Some("e"),
+        [Parameter::Array(_)] => Some("[..]"),
+        _ => None,
+    })
+}
+
+/// A function of the standard library that the subset knows.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Standard {
+    /// `Default::default`, `T::default`, `<T>::default`
+    Default,
+    /// `u64::from`, `usize::max`: the type and the function.
+    OfInteger(String, String),
+    /// A free function, by its path below `std`.
+    Function(&'static str),
+}
+
+/// The function of the standard library that a path stands for.
+pub fn standard(e: &ExprPath) -> Option<Standard> {
+    const FUNCTIONS: [&str; 8] =
+        ["cmp::min", "cmp::max", "mem::take", "mem::replace", "mem::swap", "iter::once", "iter::empty", "iter::repeat_n"];
+    let names = segments(&e.path);
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    match (names.as_slice(), &e.qself) {
+        (["default"] | [.., "Default", "default"], Some(_)) => Some(Standard::Default),
+        (_, Some(_)) => None,
+        ([.., owner, "default"], _) if owner.starts_with(char::is_uppercase) || *owner == "bool" || INTEGERS.contains(owner) => {
+            Some(Standard::Default)
+        }
+        ([integer, name], _) if INTEGERS.contains(integer) => Some(Standard::OfInteger(integer.to_string(), name.to_string())),
+        ([module, name] | ["std" | "core", module, name], _) => {
+            FUNCTIONS.into_iter().find(|known| known.split_once("::") == Some((module, name))).map(Standard::Function)
+        }
+        _ => None,
+    }
 }
 
 /// What the path of a struct or a variant stands for.
@@ -109,7 +208,7 @@ pub fn classify(e: &ExprPath) -> Name {
         [name] => single(name),
         [.., owner, name] if owner == "Option" && name == "Some" => Name::Some,
         [.., owner, name] if owner == "Option" && name == "None" => Name::None,
-        [.., owner, name] if builtins::function(&format!("{owner}::{name}")).is_some() => Name::Builtin(format!("{owner}::{name}")),
+        [.., owner, name] if shape(&format!("{owner}::{name}")).is_some() => Name::Builtin(format!("{owner}::{name}")),
         [.., name] if language && builtins::function(name).is_some() => Name::Builtin(name.clone()),
         [owner, name] if owner == "Self" => Name::Own(name.clone()),
         [.., owner, name] if camel(owner) && camel(name) => Name::Variant(format!("{owner}::{name}")),

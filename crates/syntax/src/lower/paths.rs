@@ -1,7 +1,8 @@
 //! Paths that name an item: a constant, a variant or a struct.
 
-use super::names::{Constructor, Name, classify, constructor};
-use super::types::ascribed;
+use super::names::{Constructor, Name, classify, constant, constructor, segments};
+use super::standard::integer_constant;
+use super::types::{INTEGERS, OTHER_NUMBERS, ascribed};
 use super::{HOLE, Lower, reject};
 use crate::sexp::list;
 use syn::spanned::Spanned;
@@ -10,6 +11,9 @@ use syn::{ExprPath, Path, QSelf};
 impl Lower<'_> {
     /// A path that is no variable, as a value.
     pub(super) fn item_path(&mut self, e: &ExprPath) -> String {
+        if let Some(value) = self.constant(e) {
+            return value;
+        }
         match classify(e) {
             Name::None => ascribed(&self.constructed("Option", &e.path), e.span(), list("variant", e.span(), ["None", "()"])),
             Name::Variant(name) => list("variant", e.span(), [name.as_str(), "()"]),
@@ -20,6 +24,19 @@ impl Lower<'_> {
                 HOLE.to_string()
             }
         }
+    }
+
+    /// The value of `LIMIT`, `Node::TIMEOUT`, `Self::N` or `u64::MAX`.
+    fn constant(&mut self, e: &ExprPath) -> Option<String> {
+        let (names, at) = (segments(&e.path), e.span());
+        let is_users = match (classify(e), names.as_slice()) {
+            (Name::Constant(_), [integer, name]) if INTEGERS.contains(&integer.as_str()) => return integer_constant(integer, name, at),
+            (Name::Own(name), _) => constant(&name) && self.owner.is_some(),
+            (Name::Constant(_), [first, ..]) if first == "std" || first == "core" => false,
+            (Name::Constant(_), [.., owner, _]) => self.is_users(owner) && !OTHER_NUMBERS.contains(&owner.as_str()),
+            (name, _) => matches!(name, Name::Constant(_)),
+        };
+        is_users.then(|| list("call", at, [self.helper(&e.path)]))
     }
 
     /// The name of a struct or a variant in the IR: `Leader`, `Self`, `Faults::Value`, `Some`.

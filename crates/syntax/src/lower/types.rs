@@ -1,6 +1,6 @@
-//! Written types. The IR needs them for one purpose: they can decide the type of an integer.
+//! Written types. The IR needs them because they can decide the type of an integer, of `collect()` and of `Default::default()`.
 //!
-//! A macro cannot resolve a name, so every name other than an integer type, `Option`, `Set` and `Map` is written with [`UNRESOLVED`]
+//! A macro cannot resolve a name, so every name other than an integer type or a collection is written with [`UNRESOLVED`]
 //! behind it. Inference reports arithmetic whose type depends on such a name; the reader replaces it by what it resolves to.
 //!
 //! | written | ascribed |
@@ -8,6 +8,7 @@
 //! | `&Option<(u8, V)>`, with a type parameter `V` | `Option<(u8, _)>` |
 //! | `bool`, `&Set<V>` | nothing |
 //! | `Slot` | `Slot?` |
+//! | `&[Slot]`, `[Slot; 3]` | `Vec<Slot?>` |
 
 use super::Lower;
 use crate::sexp::{list, quoted, tidy};
@@ -23,12 +24,18 @@ pub const INTEGERS: [&str; 7] = ["usize", "u8", "u16", "u32", "u64", "i32", "i64
 pub const OTHER_NUMBERS: [&str; 7] = ["i8", "i16", "i128", "u128", "isize", "f32", "f64"];
 /// The generic types that an ascription spells out.
 pub const CONTAINERS: [&str; 3] = ["Option", "Set", "Map"];
+/// The collections of the standard library that the language has, with the number of their type arguments.
+pub const COLLECTIONS: [(&str, usize); 3] = [("Vec", 1), ("BTreeSet", 1), ("BTreeMap", 2)];
+/// The operations whose meaning depends on the type of their result.
+pub(crate) const DECIDED_BY_RESULT: [&str; 3] = ["collect", "default", "unwrap_or_default"];
 /// The suffix of a type whose name has not been resolved.
 pub const UNRESOLVED: char = '?';
 /// The variable of an ascription that stands for a parameter of the enclosing closure; its position follows.
 pub const CLOSURE_PARAMETER: &str = "closure-";
 /// Marks an argument that is a mutable reference to the state or to a part of it.
 pub(super) const MUTABLE_ARGUMENT: &str = ".&mut";
+/// Marks an argument that is a mutable reference, through which the text cannot assign.
+pub(super) const UNASSIGNABLE_ARGUMENT: &str = ".&mut-part";
 /// Marks a parameter that would keep a mutable reference mutable: see [`may_be_mutable_reference`].
 pub(super) const OPAQUE_PARAMETER: &str = ".opaque";
 /// A type that says nothing about integers.
@@ -37,6 +44,19 @@ pub const ANY: &str = "_";
 /// The message and the hint for one of [`OTHER_NUMBERS`].
 pub fn unsupported_number(name: &str) -> (String, String) {
     (format!("`{name}` is not a number type of the language"), format!("write one of {}", INTEGERS.map(|n| format!("`{n}`")).join(", ")))
+}
+
+/// Whether the types in a function's text matter beyond their integers.
+pub fn needs_exact_types(text: &str) -> bool {
+    let name = text.split(' ').nth(1).unwrap_or_default();
+    name.contains("::") || [" $default)", " collect ", " unwrap_or_default "].iter().any(|operation| text.contains(operation))
+}
+
+/// The name of the collection of the standard library that a type is spelled like.
+pub(crate) fn collection(path: &Path) -> Option<&'static str> {
+    let last = path.segments.last()?;
+    let is_it = |(name, arity): &(&str, usize)| last.ident == name && arguments(&last.arguments).len() == *arity;
+    COLLECTIONS.into_iter().find(is_it).map(|(name, _)| name)
 }
 
 /// The type arguments of a segment.
@@ -114,9 +134,19 @@ impl Lower<'_> {
                 let parts: Vec<String> = tuple.elems.iter().map(|ty| self.written(ty)).collect();
                 if parts.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("({})", tuple_of(&parts)) }
             }
+            Type::Slice(syn::TypeSlice { elem, .. }) | Type::Array(syn::TypeArray { elem, .. }) => format!("Vec<{}>", self.written(elem)),
             Type::Path(written) if written.qself.is_none() => self.written_path(&written.path),
             _ => UNKNOWN.to_string(),
         }
+    }
+
+    /// The text of a built-in generic type, with `_` for the arguments that are not written.
+    pub(super) fn container(&mut self, path: &Path) -> Option<String> {
+        let last = path.segments.last()?;
+        let (name, arity) = [("Option", 1), ("Set", 1), ("Map", 2)].into_iter().chain(COLLECTIONS).find(|(name, _)| last.ident == name)?;
+        let mut given: Vec<String> = arguments(&last.arguments).into_iter().map(|ty| self.written(ty)).collect();
+        given.resize(arity, ANY.to_string());
+        Some(format!("{name}<{}>", given.join(", ")))
     }
 
     fn written_path(&mut self, path: &Path) -> String {
@@ -125,6 +155,10 @@ impl Lower<'_> {
             let (message, help) = unsupported_number(&last);
             self.errors.add(path, message, help);
             return ANY.to_string();
+        }
+        let is_spelled = self.spells_containers && path.segments.len() == 1 && !path.segments[0].arguments.is_none();
+        if let Some(container) = (is_spelled || collection(path).is_some()).then(|| self.container(path)).flatten() {
+            return container;
         }
         let applied = self.constructed(&last, path);
         match single(path).as_deref() {
