@@ -30,6 +30,9 @@ impl Terms {
             TermNode::Comprehension(bound, _) => std::slice::from_ref(bound),
             _ => &[],
         };
+        // Substitution can copy a binder. What is known about its variables belongs to the other copy.
+        let is_copy = bound.iter().any(|old| map.contains_key(&self.var(*old)));
+        let outer = if is_copy { self.forget(bound, map) } else { vec![] };
         let mut fresh = vec![];
         for old in bound {
             let (name, sort) = (self.variable_name(*old).to_string(), self.variable_sort(*old));
@@ -39,6 +42,10 @@ impl Terms {
             fresh.push(new);
         }
         let children: Vec<Term> = self.children(t).into_iter().map(|c| self.rename(c, map)).collect();
+        if is_copy {
+            self.forget(bound, map);
+            map.extend(outer);
+        }
         let result = match node {
             TermNode::Forall(..) => self.forall(&fresh, children[0]),
             TermNode::Exists(..) => self.exists(&fresh, children[0]),
@@ -47,5 +54,9 @@ impl Terms {
         };
         map.insert(t, result);
         result
+    }
+    /// Removes the entries of the terms in which one of the variables is free, and returns them.
+    fn forget(&self, variables: &[Var], map: &mut BTreeMap<Term, Term>) -> Vec<(Term, Term)> {
+        map.extract_if(.., |term, _| self.free(*term).iter().any(|v| variables.contains(v))).collect()
     }
 }

@@ -69,3 +69,21 @@ fn names_are_made_unique_and_plain() {
     let b = t.declare("x'", &[], Sort::Int, Role::Primed);
     assert_eq!((t.symbol(a).name.as_str(), t.symbol(b).name.as_str()), ("x_", "x__2"));
 }
+
+#[test]
+fn every_copy_of_a_binder_is_renamed() {
+    let mut t = Terms::new();
+    let [p, q] = ["p", "q"].map(|name| t.declare(name, &[Sort::Int], Sort::Bool, Role::Given));
+    let variable = t.variable("v", Sort::Int);
+    let v = t.var(variable);
+    let (p, q) = (t.app(p, &[v]), t.app(q, &[v]));
+    let (either, all) = (t.or([p, q]), t.forall(&[variable], p));
+    let (some, around) = (t.exists(&[variable], either), t.and([p, all, either]));
+    for (formula, expected) in [
+        (t.and([all, some]), "(∀v1. p(v1)) ∧ (∃v2. p(v2) ∨ q(v2))"),
+        (t.exists(&[variable], around), "∃v3. p(v3) ∧ (∀v4. p(v4)) ∧ (p(v3) ∨ q(v3))"),
+    ] {
+        let renamed = t.renamed(formula);
+        assert_eq!(t.show(renamed), expected);
+    }
+}
