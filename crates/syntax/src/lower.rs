@@ -16,34 +16,51 @@
 //! ```
 //!
 //! References, dereferences, `clone`, `as_ref`, `cloned`, `copied`, `borrow` and parentheses are erased: values are values. That is
-//! sound only if nothing changes behind a reference, so an assignment needs a root that is known to be a place of its own: the
-//! `&mut` parameter of `update`, or a `let mut`. Where a value is computed (a condition, an argument, the body of a closure), only
-//! variables of that very expression may change; see `Lower::value`.
+//! sound only if nothing changes behind a reference, so no value contains a mutable one. A mutable reference stands for its place, whose
+//! root is a `&mut` parameter or a `let mut`. A closure cannot change the variables around it.
 //!
-//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes. So does a mutable reference that is
-//! passed to a helper: `describe` demands that the helper takes it as a shared one, so that no value can contain a mutable reference.
+//! The erased methods and `*` leave a mark on their receiver, which `describe` checks and removes. So does a place that a call may change.
 //!
 //! The place of a node is its operator or its method name, so that the nodes of `a && b && c` have different places.
 //!
-//! Files: `expr` the kinds of expression, `block` statements and places, `signature` parameters, `call` and `standard` functions, `pattern` patterns, `guard` their
-//! guards, [`types`] written types, `names` what a path stands for, `reject` what is outside and how to say it, [`builtins`] the names that are known.
+//! | files | job |
+//! |---|---|
+//! | `signature`, `block`, `assign`, `expr`, `choice`, `sequence`, `macros` | parameters, statements and the kinds of expression |
+//! | `call`, `standard`, `method`, `replaced`, `closure` | calls and their arguments |
+//! | `pattern`, `guard` | patterns and their guards |
+//! | `scope`, `place`, `borrow`, `iteration` | variables, places and mutable references |
+//! | `flow`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
+//! | [`types`], `names`, `paths`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
 
+mod assign;
 mod block;
+mod borrow;
 pub mod builtins;
 mod call;
+mod choice;
+mod closure;
+mod exits;
 mod expr;
 mod flow;
 mod guard;
+mod hygiene;
+mod iteration;
+mod macros;
 mod method;
 pub(crate) mod names;
 mod paths;
 mod pattern;
+mod place;
 mod reject;
+mod replaced;
 mod scope;
+mod sequence;
 mod signature;
 mod standard;
 #[cfg(test)]
 mod tests;
+mod text;
+mod tree;
 pub mod types;
 
 pub use names::{hidden_member, hidden_name, visible_path};
@@ -74,10 +91,6 @@ pub enum Item {
 }
 
 impl Item {
-    /// Whether a whole system may occur: `s[i]`, `s[i].decision()`.
-    fn speaks_of_systems(self) -> bool {
-        !matches!(self, Item::Process | Item::Round)
-    }
     /// Whether `Self { .. }` is the state.
     fn self_is_state(self) -> bool {
         !matches!(self, Item::Round | Item::Helper)

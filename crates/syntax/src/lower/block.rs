@@ -1,135 +1,133 @@
-//! Blocks, statements, and the places that may be assigned to.
+//! Blocks and statements.
+//!
+//! Example: `let Some(x) = e else { return }; rest` is `if let Some(x) = e { rest } else { return }`.
 
-use super::expr::{field_position, is_change, member, strip};
-use super::{HOLE, Lower, Variable, reject};
-use crate::errors::NATIVE;
-use crate::sexp::list;
+use super::expr::strip;
+use super::place::{called, is_entry};
+use super::scope::Shape;
+use super::text::{choice, conjunction, preceded, sequence, unit};
+use super::tree::Tree;
+use super::types::ascribed;
+use super::{Lower, Variable, reject};
+use proc_macro2::Span;
 use syn::spanned::Spanned;
-use syn::{Block, Expr, ExprAssign, ExprBinary, Local, Pat, Stmt, UnOp};
+use syn::{Block, Expr, Local, Pat, Stmt, Type};
+
+/// Marks a call whose value a `;` discards. Assembly adds a `(unit)` unless the call has that type.
+const DISCARDED: &str = ".;";
+
+/// A statement of the source.
+enum Statement {
+    Plain(Vec<String>),
+    /// `let .. else`: its position, its condition and its `else` block.
+    Refutable(Span, String, String),
+}
 
 impl Lower<'_> {
     /// `{ a; b; c }`: one statement is itself, none is `(unit)`.
     pub(super) fn block(&mut self, block: &Block) -> String {
         let at = block.brace_token.span.open();
-        let mut parts = self.scoped(|lower| block.stmts.iter().filter_map(|s| lower.statement(s)).collect::<Vec<_>>());
-        if block.stmts.last().is_none_or(|last| !has_value(last)) {
-            parts.push(list("unit", at, [""; 0]));
+        let statements: Vec<Statement> = self.scoped(|lower| block.stmts.iter().map(|statement| lower.statement(statement)).collect());
+        let mut reversed = if block.stmts.last().is_some_and(has_value) { vec![] } else { vec![unit(at)] };
+        for statement in statements.into_iter().rev() {
+            match statement {
+                Statement::Plain(texts) if reversed.is_empty() && block.stmts.last().is_some_and(discards_value) => {
+                    reversed.extend(texts.into_iter().map(|text| ascribed(DISCARDED, at, text)));
+                }
+                Statement::Plain(texts) => reversed.extend(texts.into_iter().rev()),
+                Statement::Refutable(word, condition, otherwise) => {
+                    let rest = sequence(at, reversed.drain(..).rev().collect());
+                    reversed.push(choice(word, &condition, &rest, &otherwise));
+                }
+            }
         }
-        if parts.len() == 1 { parts.remove(0) } else { list("block", at, parts) }
+        sequence(at, reversed.into_iter().rev().collect())
     }
 
-    fn statement(&mut self, statement: &Stmt) -> Option<String> {
-        match statement {
-            Stmt::Local(local) => Some(self.binding(local)),
-            Stmt::Expr(e, _) => Some(self.expr(e)),
-            Stmt::Macro(m) => {
-                let (message, help) = reject::macro_call(&m.mac);
-                self.errors.add(m, message, help);
-                None
-            }
-            Stmt::Item(item) => {
-                self.errors.add(item, "an item inside a function is outside the subset", "move it out; a function becomes a `#[pure] fn`");
-                None
-            }
+    fn statement(&mut self, statement: &Stmt) -> Statement {
+        let text = match statement {
+            Stmt::Local(local) => return self.binding(local),
+            Stmt::Expr(e, Some(_)) => self.discarded(e),
+            Stmt::Expr(e, None) => self.value(e),
+            Stmt::Macro(statement) => self.macro_call(&statement.mac),
+            Stmt::Item(item) => self.refuse(item, "an item inside a function is outside the subset", "move it out of the function"),
+        };
+        Statement::Plain(vec![text])
+    }
+
+    /// An expression before a `;`, which may be a mutable reference: `map.entry(k).or_insert(0);`.
+    fn discarded(&mut self, e: &Expr) -> String {
+        if !is_entry(e) || called(e).is_some_and(|(_, name)| name == "entry") {
+            return self.read(e);
         }
+        let mut steps = vec![];
+        self.entry(e, &mut steps);
+        preceded(e.span(), &steps, unit(e.span()))
     }
 
     /// `let pat = e;`
-    fn binding(&mut self, local: &Local) -> String {
+    fn binding(&mut self, local: &Local) -> Statement {
+        let (at, mut steps) = (local.let_token.span, vec![]);
         let Some(init) = &local.init else {
-            self.errors.add(local, "`let` without a value is outside the subset", "write `let x = if .. { a } else { b };`");
             let mark = self.scope.len();
-            self.pattern(&local.pat);
+            self.errors.add(local, "`let` without a value is outside the subset", "write `let x = if .. { a } else { b };`");
+            self.pattern(&local.pat, &Shape::Value, &mut steps);
             self.scope[mark..].iter_mut().for_each(|(_, variable)| *variable = Variable::Unknown);
-            return HOLE.to_string();
+            return Statement::Plain(vec![]);
         };
-        if let Some((otherwise, _)) = &init.diverge {
-            self.errors.add(otherwise, "`let .. else` is outside the subset", "write `if let .. = .. { .. } else { .. }`");
-        }
-        // A pattern that takes the state apart reads it; a name for the whole of it would be a second way to change it.
-        let whole = matches!(local.pat, Pat::Ident(_) | Pat::Type(_));
-        let [value, pattern] = self.suspect(|lower| {
-            let at = local.let_token.span;
-            let value = if whole { lower.value(&init.expr) } else { lower.scrutinee(&init.expr, [&local.pat].into_iter(), at) };
-            let value = match &local.pat {
-                Pat::Type(typed) => {
-                    let value = lower.matched([&*typed.pat], at, value);
-                    lower.ascribe(&typed.ty, at, value)
-                }
-                _ => value,
-            };
-            [value, lower.pattern_of(&local.pat, &init.expr)]
+        let otherwise = init.diverge.as_ref().map(|(_, block)| self.diverging(block));
+        self.suspect(|lower| match (&local.pat, strip(&init.expr)) {
+            (Pat::Ident(name), Expr::Closure(closure)) if name.subpat.is_none() => lower.store_closure(name, closure, &mut steps),
+            (pat, e) => {
+                let coerces = matches!(pat, Pat::Type(typed) if matches!(&*typed.ty, Type::Reference(ty) if ty.mutability.is_none()));
+                let (value, shape) = if coerces { (lower.read(e), Shape::Value) } else { lower.subject(&init.expr, &[pat], &mut steps) };
+                let value = lower.annotated(pat, at, value);
+                lower.bind(pat, value, &shape, &mut steps);
+            }
         });
-        list("let", local.let_token.span, [pattern, value])
-    }
-
-    /// `place = e`
-    pub(super) fn assign(&mut self, e: &ExprAssign) -> String {
-        let value = self.value(&e.right);
-        let place = self.place(&e.left);
-        list("set", e.eq_token.span, [place, value])
-    }
-
-    /// `place += e` is `place = place + e`.
-    pub(super) fn compound(&mut self, e: &ExprBinary, symbol: &str) -> String {
-        if !matches!(symbol, "+" | "-" | "*" | "/" | "%") {
-            self.errors.add(e.op, "bit operators are outside the subset", format!("write `p.f = p.f || ..`, or {NATIVE}"));
+        match otherwise {
+            Some(otherwise) => Statement::Refutable(at, conjunction(at, &steps), otherwise),
+            None => Statement::Plain(steps.iter().map(|step| step.statement(at)).collect()),
         }
-        let value = self.value(&e.right);
-        let place = self.place(&e.left);
-        let value = list("op", e.op.span(), [symbol, &place, &value]);
-        list("set", e.op.span(), [place, value])
     }
 
-    /// The place that an assignment or `insert` changes.
-    pub(super) fn place(&mut self, e: &Expr) -> String {
-        match self.try_place(e) {
-            Ok(place) => place,
-            Err((message, help)) => {
-                self.errors.add(e, message, help);
-                HOLE.to_string()
+    /// `value` with the types that the pattern of a `let` or of a parameter gives it.
+    pub(super) fn annotated(&mut self, pat: &Pat, at: Span, value: String) -> String {
+        match pat {
+            Pat::Type(typed) => {
+                let value = self.matched([&*typed.pat], at, value);
+                self.ascribe(&typed.ty, at, value)
             }
+            Pat::Ident(_) => value,
+            _ => self.matched([pat], at, value),
         }
     }
 
-    pub(super) fn try_place(&mut self, e: &Expr) -> Result<String, (String, String)> {
-        match strip(e) {
-            Expr::Field(e) => {
-                let base = self.try_place(&e.base)?;
-                Ok(list("field", field_position(e), [base, member(&e.member)]))
-            }
-            Expr::Unary(e) if matches!(e.op, UnOp::Deref(_)) => match self.root(strip(&e.expr)) {
-                Some((_, Variable::Reference | Variable::Unknown, _)) => self.try_place(&e.expr),
-                _ => Err(reject::place("an assignment through a reference is outside the subset")),
-            },
-            Expr::Index(_) => Err(reject::place("an assignment to an element is outside the subset")),
-            e => match self.root(e) {
-                None => Err(reject::place("this expression cannot be assigned to")),
-                Some((name, Variable::Value | Variable::Part, _)) => {
-                    Err(reject::place(format!("`{name}` may be a reference to something else")))
-                }
-                Some((name, Variable::Unknown, _)) => Ok(name),
-                Some((name, _, k)) if k < self.floor => {
-                    let message = format!("`{name}` changes inside an expression");
-                    Err((message, "compute the value first with `let`, then assign in a statement of its own".to_string()))
-                }
-                Some((name, _, _)) => Ok(name),
-            },
+    /// The `else` block of a `let`.
+    fn diverging(&mut self, block: &Expr) -> String {
+        let count = self.errors.len();
+        let text = self.value(block);
+        if self.errors.len() == count && Tree::parse(&text).is_some_and(|tree| !tree.diverges()) {
+            self.errors.add(block, "the `else` of a `let` must not go on", "end it with `return`, `break`, `continue` or `panic!()`");
         }
-    }
-
-    /// The variable that `e` is.
-    pub(super) fn root(&self, e: &Expr) -> Option<(String, Variable, usize)> {
-        let Expr::Path(path) = e else { return None };
-        let k = self.variable(&self.name(path.path.get_ident()?))?;
-        Some((self.scope[k].0.clone(), self.scope[k].1, k))
+        text
     }
 }
 
 /// Whether the text of the last statement has the value of the block: an expression without `;`, or a change, whose value is `()`.
 fn has_value(last: &Stmt) -> bool {
     match last {
-        Stmt::Expr(e, semicolon) => semicolon.is_none() || is_change(e),
-        Stmt::Local(_) | Stmt::Macro(_) | Stmt::Item(_) => false,
+        Stmt::Expr(e, semicolon) => match strip(e) {
+            Expr::Assign(_) => true,
+            Expr::Binary(e) if reject::compound(&e.op).is_some() => true,
+            _ => semicolon.is_none() || discards_value(last),
+        },
+        Stmt::Macro(statement) => statement.semi_token.is_none(),
+        Stmt::Local(_) | Stmt::Item(_) => false,
     }
+}
+
+/// Whether the statement is `x.insert(..);` or `x.remove(..);`, whose value is `()` for `Set` and `Map` only.
+fn discards_value(statement: &Stmt) -> bool {
+    matches!(statement, Stmt::Expr(e, Some(_)) if called(e).is_some_and(|(_, name)| name == "insert" || name == "remove"))
 }

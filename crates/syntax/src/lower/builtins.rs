@@ -5,7 +5,9 @@
 
 mod shapes;
 
-/// One way to call something: a letter for each argument, `e` an expression, `1` or `2` a closure with so many parameters.
+use heardof_builtins::{Builtin, Derived, DerivedOwner, Owner, Parameter, Type};
+
+/// One way to call something: a letter for each argument, `e` an expression, `0`, `1` or `2` a closure with so many parameters.
 type Shape = &'static str;
 
 /// Methods, with every way to call them.
@@ -15,10 +17,10 @@ pub const METHODS: &[(&str, &[Shape])] = shapes::METHODS;
 pub const FUNCTIONS: &[(&str, Shape)] = shapes::FUNCTIONS;
 
 /// Methods that are nothing in logic: values are values.
-pub const ERASED: &[&str] = &["clone", "as_ref", "cloned", "copied", "borrow"];
+pub const ERASED: &[&str] = &["clone", "as_ref", "cloned", "copied", "borrow", "to_owned"];
 
 /// Those of [`ERASED`] that the standard library gives to every struct and enum of the language.
-pub(crate) const ERASED_ON_EVERY_VALUE: &[&str] = &["clone", "borrow"];
+pub(crate) const ERASED_ON_EVERY_VALUE: &[&str] = &["clone", "borrow", "to_owned"];
 
 /// The variants of an enum of the language; none for another name.
 pub fn variants(name: &str) -> &'static [&'static str] {
@@ -29,7 +31,7 @@ pub fn variants(name: &str) -> &'static [&'static str] {
     }
 }
 
-/// Methods that change their receiver.
+/// Methods that change their receiver, for some of its types.
 pub const MUTATING: &[&str] = shapes::MUTATING;
 
 /// Methods of rounds and processes, and of surroundings for components: calling them is composition.
@@ -37,21 +39,20 @@ pub const COMPOSITION: &[&str] = &["init", "send", "update", "ready", "halted", 
 
 /// Methods of the standard library that are outside the subset wherever they are called, and what to write instead.
 pub const FOREIGN: &[(&str, &str)] = &[
-    ("unwrap", "write `if let Some(v) = ..`, `unwrap_or(..)` or `is_some_and(..)`"),
-    ("expect", "write `if let Some(v) = ..`, `unwrap_or(..)` or `is_some_and(..)`"),
-    ("unwrap_or_default", "write `unwrap_or(..)` with the value"),
-    ("unwrap_or_else", "write `unwrap_or(..)` with the value"),
-    ("iter", "use a method of the collection: `all`, `any`, `count`, `filter`, `map`"),
-    ("iter_mut", "use a method of the collection: `all`, `any`, `count`, `filter`, `map`"),
-    ("into_iter", "use a method of the collection: `all`, `any`, `count`, `filter`, `map`"),
-    ("collect", "`filter` and `map` on a `Set` give a `Set`"),
     ("to_string", "strings are outside the subset: use a number or an enum"),
     ("as_str", "strings are outside the subset: use a number or an enum"),
-    ("to_owned", "write `.clone()`"),
-    ("into", "write the value in the expected type"),
-    ("as_mut", "assign to the field: `p.field = ..`"),
-    ("take", "read the field, then assign to it: `p.field = None;`"),
-    ("replace", "read the field, then assign to it: `p.field = ..;`"),
+    ("into", "write the value in the expected type; convert a number with `as`"),
+    ("try_into", "compare the number with the bounds, and convert it with `as`"),
+    ("sort_by", "write `sort_by_key(|x| ..)`, and `reverse()` for a descending order"),
+    ("sort_unstable_by", "write `sort_by_key(|x| ..)`, and `reverse()` for a descending order"),
+    ("sort_unstable_by_key", "write `sort_by_key(|x| ..)`"),
+    ("max_by", "write `max_by_key(|x| ..)`"),
+    ("min_by", "write `min_by_key(|x| ..)`"),
+    ("retain_mut", "change the elements in a `for` loop, then call `retain`"),
+    ("partition", "write `filter(..).collect()` for each part"),
+    ("rfind", "write `rev().find(..)`"),
+    ("and_modify", "call it on `entry(key)`, before `or_insert(..)` or a `;`"),
+    ("or_insert_with", "call it directly on `entry(key)`"),
 ];
 
 /// The name among `known` of which `name` may be a misspelling.
@@ -65,11 +66,23 @@ pub fn method(name: &str) -> Option<&'static [Shape]> {
     METHODS.iter().find(|(n, _)| *n == name).map(|(_, shapes)| *shapes)
 }
 
-/// Whether every method `name` takes shared references only, to which a mutable one coerces.
-pub(crate) fn only_borrows(name: &str) -> bool {
-    use heardof_builtins::{Builtin, Parameter, Type};
-    let mut parameters = Builtin::ALL.iter().filter(|op| op.name() == name).flat_map(|op| op.signature().parameters);
-    parameters.all(|parameter| matches!(parameter, Parameter::Arg(Type::Ref(_)) | Parameter::Closure(..)))
+/// Whether a method of the language's own types or of `Option` has this name, which a method of a specification therefore cannot have.
+pub fn is_reserved_method(name: &str) -> bool {
+    let is_standard = |op: &Builtin| matches!(op.owner(), Owner::Word | Owner::Vec | Owner::Adapter | Owner::Consumer);
+    Builtin::ALL.iter().any(|op| op.name() == name && op.is_public() && op.signature().receiver.is_some() && !is_standard(op))
+}
+
+/// Whether a method `name` with so many arguments takes one of any type by value, so that a mutable reference would stay one.
+pub(crate) fn may_keep_argument(name: &str, count: usize) -> bool {
+    let signatures = Builtin::ALL.iter().map(|op| op.signature()).chain(Derived::ALL.iter().map(|op| op.signature()));
+    let mut parameters = signatures.filter(|op| op.name == name && op.parameters.len() == count).flat_map(|op| op.parameters);
+    parameters.any(|parameter| matches!(parameter, Parameter::Arg(Type::A | Type::B | Type::C)))
+}
+
+/// Whether the method `name` of an iterator returns an iterator.
+pub(crate) fn is_adapter(name: &str) -> bool {
+    let derived = Derived::find(DerivedOwner::Iterator, name);
+    Builtin::find(Owner::Adapter, name).is_some() || derived.is_some_and(|op| matches!(op.signature().result, Type::Iter(_)))
 }
 
 /// The way to call function `name`, if it is known.
@@ -80,6 +93,7 @@ pub fn function(name: &str) -> Option<Shape> {
 /// `e1` → `(value, |x| ..)`
 pub fn describe(shape: &str) -> String {
     let argument = |c| match c {
+        '0' => "|| ..",
         '1' => "|x| ..",
         '2' => "|x, y| ..",
         _ => "value",

@@ -2,7 +2,7 @@
 
 use super::expr::strip;
 use super::names::{self, Name, classify, hidden_member, hidden_name, without_arguments};
-use super::types::{MUTABLE_ARGUMENT, UNASSIGNABLE_ARGUMENT, ascribed};
+use super::types::ascribed;
 use super::{HOLE, Item, Lower, Sibling, builtins, reject};
 use crate::errors::NATIVE;
 use crate::sexp::{list, named, plain};
@@ -165,21 +165,7 @@ impl Lower<'_> {
     /// The call of one of the user's functions. Its type arguments may decide the type of any argument, and of the result.
     fn user_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         let (at, ty) = (e.func.span(), self.instantiated(&path.path));
-        let args: Vec<String> = e.args.iter().map(|arg| ascribed(&ty, at, self.user_argument(arg))).collect();
+        let args: Vec<String> = e.args.iter().map(|arg| ascribed(&ty, at, self.passed(arg))).collect();
         ascribed(&ty, at, list("call", at, [name.to_string()].into_iter().chain(args)))
-    }
-
-    /// An argument of one of the user's functions or methods. A mutable reference is marked.
-    pub(super) fn user_argument(&mut self, e: &Expr) -> String {
-        match strip(e) {
-            Expr::Reference(reference) if reference.mutability.is_some() => {
-                ascribed(MUTABLE_ARGUMENT, e.span(), self.place(&reference.expr))
-            }
-            _ if self.mutable_reference(e).is_none() => self.read(e),
-            _ => match self.try_place(e) {
-                Ok(place) => ascribed(MUTABLE_ARGUMENT, e.span(), place),
-                Err(_) => ascribed(UNASSIGNABLE_ARGUMENT, e.span(), self.read(e)),
-            },
-        }
     }
 }

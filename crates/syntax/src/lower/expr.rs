@@ -1,39 +1,28 @@
 //! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
 
+use super::hygiene::untagged;
+use super::text::{method, op, unit};
 use super::types::{INTEGERS, ascribed, erased, unsupported_number};
-use super::{HOLE, Lower, MAX_RECURSION, Variable, builtins, reject};
-use crate::errors::NATIVE;
-use crate::sexp::{list, named, plain};
+use super::{HOLE, Lower, MAX_RECURSION, Variable, reject};
+use crate::sexp::{list, named};
 use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{
-    Arm, BinOp, Expr, ExprBinary, ExprField, ExprIf, ExprLit, ExprMatch, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, Pat, UnOp,
-};
+use syn::{BinOp, Expr, ExprBinary, ExprCall, ExprCast, ExprField, ExprLit, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, UnOp};
 
 impl Lower<'_> {
-    /// An expression whose value is wanted: nothing outside it changes.
-    pub(super) fn value(&mut self, e: &Expr) -> String {
-        let floor = std::mem::replace(&mut self.floor, self.scope.len());
-        let text = self.expr(e);
-        self.floor = floor;
-        text
-    }
-
-    /// An expression in a position where the name of a `&mut` parameter alone is as good as a shared reference: before a field or a
-    /// method, behind `&` and `*`, as an argument.
+    /// An expression in a position where a mutable reference is as good as a shared one: before a field, behind `&` and `*`, in a
+    /// comparison.
     pub(super) fn read(&mut self, e: &Expr) -> String {
-        match strip(e) {
-            Expr::Path(path) => match path.path.get_ident().and_then(|i| self.variable(&self.name(i))) {
-                Some(k) => self.scope[k].0.clone(),
-                None => self.value(e),
-            },
+        match self.root(strip(e)) {
+            Some((text, variable, _)) if variable != Variable::Closure => text,
+            _ if self.borrows(e) => self.pointed_to(e),
             _ => self.value(e),
         }
     }
 
-    /// Any expression, in the position of a statement.
-    pub(super) fn expr(&mut self, e: &Expr) -> String {
+    /// Any expression that is no mutable reference.
+    pub(super) fn value(&mut self, e: &Expr) -> String {
         if self.depth == MAX_RECURSION {
             self.is_too_deep = true;
             return HOLE.to_string();
@@ -46,9 +35,13 @@ impl Lower<'_> {
 
     fn by_kind(&mut self, e: &Expr) -> String {
         match e {
-            Expr::Paren(e) => self.expr(&e.expr),
-            Expr::Group(e) => self.expr(&e.expr),
-            Expr::Reference(e) if e.mutability.is_none() => self.read(&e.expr),
+            _ if self.borrows(e) || self.borrows_optionally(e) || self.is_mutable_iterator(e) => {
+                let (message, help) = if self.is_mutable_iterator(e) { reject::mutable_iterator() } else { reject::mutable_value() };
+                self.refuse(e, message, help)
+            }
+            Expr::Paren(e) => self.value(&e.expr),
+            Expr::Group(e) => self.value(&e.expr),
+            Expr::Reference(e) => self.read(&e.expr),
             Expr::Unary(e) => self.unary(e),
             Expr::Lit(e) => self.literal(e),
             Expr::Path(e) => self.path(e),
@@ -56,18 +49,15 @@ impl Lower<'_> {
                 let base = self.read(&e.base);
                 list("field", field_position(e), [base, member(&e.member)])
             }
-            Expr::Index(e) => {
-                if !self.rules.item.speaks_of_systems() {
-                    self.errors.add(e, "indexing is outside the subset here", "write `map.get(&k)`, or `mailbox.from(q)` for one message");
-                }
-                let parts = [self.read(&e.expr), self.value(&e.index)];
-                list("index", e.bracket_token.span.open(), parts)
-            }
+            Expr::Index(e) => self.index(e),
+            Expr::Range(e) => self.range(e),
+            Expr::Array(_) | Expr::Repeat(_) => self.array(e, e.span()),
+            Expr::Cast(e) => self.cast(e),
             Expr::Binary(e) => self.binary(e),
             Expr::Assign(e) => self.assign(e),
-            Expr::Call(e) => self.call(e),
+            Expr::Call(e) => self.any_call(e),
             Expr::MethodCall(e) => self.method_call(e),
-            Expr::Tuple(e) if e.elems.is_empty() => list("unit", e.span(), [""; 0]),
+            Expr::Tuple(e) if e.elems.is_empty() => unit(e.span()),
             Expr::Tuple(e) => {
                 let parts: Vec<String> = e.elems.iter().map(|e| self.value(e)).collect();
                 list("tuple", e.paren_token.span.open(), parts)
@@ -75,12 +65,30 @@ impl Lower<'_> {
             Expr::Struct(e) => self.structure(e),
             Expr::If(e) => self.conditional(e),
             Expr::Match(e) => self.matching(e),
-            Expr::Block(e) if e.label.is_none() => self.block(&e.block),
+            Expr::Block(e) => match &e.label {
+                Some(label) => self.labelled(label, &e.block),
+                None => self.block(&e.block),
+            },
+            Expr::ForLoop(e) => self.for_loop(e),
+            Expr::Return(e) => self.early_return(e),
+            Expr::Break(e) => self.early_break(e),
+            Expr::Continue(e) => self.early_continue(e),
+            Expr::Try(e) => {
+                let option = self.value(&e.expr);
+                self.question(e.question_token, &option)
+            }
+            Expr::Macro(e) => self.macro_call(&e.mac),
             other => {
                 let (message, help) = reject::expression(other);
-                self.errors.add(other, message, help);
-                HOLE.to_string()
+                self.refuse(other, message, help)
             }
+        }
+    }
+
+    fn any_call(&mut self, e: &ExprCall) -> String {
+        match self.root(strip(&e.func)) {
+            Some((_, Variable::Closure, k)) => self.inline(e, k),
+            _ => self.standard_function(e).unwrap_or_else(|| self.call(e)),
         }
     }
 
@@ -98,20 +106,41 @@ impl Lower<'_> {
                 let operand = self.value(&e.expr);
                 list("not", not.span, [operand])
             }
-            _ => {
-                self.errors.add(
-                    e,
-                    "negative numbers are outside the subset: numbers are natural",
-                    "write `a - b` where a is at least b, or compare sums",
-                );
-                HOLE.to_string()
+            _ => match strip(&e.expr) {
+                Expr::Lit(ExprLit { lit: Lit::Int(k), .. }) => self.negative(k),
+                _ => op(e.op.span(), "-", "0", &self.value(&e.expr)),
+            },
+        }
+    }
+
+    /// `-k` is `0 - k`. The magnitude of the least number of a type is outside the type.
+    fn negative(&mut self, k: &LitInt) -> String {
+        let at = k.span();
+        let magnitude = self.number(&LitInt::new(&format!("{}{}", k.base10_digits().trim_start_matches('-'), k.suffix()), at));
+        let text = match magnitude.parse::<u64>() {
+            Ok(least) if least == 1 << 31 || least == 1 << 63 => op(at, "-", &op(at, "-", "0", &(least - 1).to_string()), "1"),
+            _ => op(at, "-", "0", &magnitude),
+        };
+        if k.suffix().is_empty() { text } else { ascribed(k.suffix(), at, text) }
+    }
+
+    /// `e as u64`. A literal without a suffix takes the type of its cast.
+    fn cast(&mut self, e: &ExprCast) -> String {
+        fn is_literal(e: &Expr) -> bool {
+            match strip(e) {
+                Expr::Unary(e) => !matches!(e.op, UnOp::Deref(_)) && is_literal(&e.expr),
+                Expr::Block(e) => matches!(e.block.stmts.last(), Some(syn::Stmt::Expr(last, None)) if is_literal(last)),
+                other => matches!(other, Expr::Lit(ExprLit { lit: Lit::Int(k), .. }) if k.suffix().is_empty()),
             }
         }
+        let (at, value) = (e.as_token.span, self.value(&e.expr));
+        self.ascribe(&e.ty, at, if is_literal(&e.expr) { value } else { method(at, "$cast", &[&value]) })
     }
 
     fn literal(&mut self, e: &ExprLit) -> String {
         match &e.lit {
             Lit::Bool(b) => b.value.to_string(),
+            Lit::Int(k) if k.base10_digits().starts_with('-') => self.negative(k),
             Lit::Int(k) if INTEGERS.contains(&k.suffix()) => ascribed(k.suffix(), k.span(), self.number(k)),
             Lit::Int(k) => self.number(k),
             other => {
@@ -137,26 +166,18 @@ impl Lower<'_> {
         }
     }
 
-    /// The name that `e` is, if it is that of a `&mut` parameter or of a part of one.
-    pub(super) fn mutable_reference(&self, e: &Expr) -> Option<String> {
-        self.root(strip(e)).filter(|(_, variable, _)| matches!(variable, Variable::Reference | Variable::Part)).map(|(name, ..)| name)
-    }
-
-    /// Reports `e` if it is a mutable reference.
-    pub(super) fn refuse_mutable_reference(&mut self, e: &Expr) {
-        if let Some(name) = self.mutable_reference(e) {
+    fn path(&mut self, e: &ExprPath) -> String {
+        let Some(k) = e.path.get_ident().and_then(|ident| self.variable(&self.name(ident))) else { return self.item_path(e) };
+        let (text, variable) = self.scope[k].clone();
+        let name = untagged(&text);
+        if variable.is_mutable_reference() {
             let help = format!("write `{name}.clone()` for its value, `&*{name}` to borrow it");
             self.errors.add(e, format!("`{name}` alone is a mutable reference"), help);
+        } else if variable == Variable::Closure {
+            let (message, help) = reject::closure_value();
+            self.errors.add(e, message, help);
         }
-    }
-
-    fn path(&mut self, e: &ExprPath) -> String {
-        let name = e.path.get_ident().map(|i| self.name(i));
-        if let Some(k) = name.as_ref().and_then(|n| self.variable(n)) {
-            self.refuse_mutable_reference(&Expr::Path(e.clone()));
-            return self.scope[k].0.clone();
-        }
-        self.item_path(e)
+        text
     }
 
     fn binary(&mut self, e: &ExprBinary) -> String {
@@ -177,85 +198,17 @@ impl Lower<'_> {
             BinOp::Ge(_) => ">=",
             BinOp::And(_) => "&&",
             BinOp::Or(_) => "||",
-            other => {
-                self.errors.add(
-                    other,
-                    "bit operators are outside the subset",
-                    format!("write `&&`, `||` or `!=` on booleans, or {NATIVE}"),
-                );
-                "&&"
-            }
+            BinOp::BitAnd(_) => "&",
+            BinOp::BitOr(_) => "|",
+            BinOp::BitXor(_) => "^",
+            BinOp::Shl(_) => "<<",
+            BinOp::Shr(_) => ">>",
+            other => return self.refuse(other, "this operator is outside the subset", crate::errors::NATIVE),
         };
         // A comparison only borrows its operands.
         let compares = matches!(symbol, "==" | "!=" | "<" | "<=" | ">" | ">=");
-        let [left, right] = [&*e.left, &*e.right].map(|operand| {
-            let is_part = matches!(self.root(strip(operand)), Some((_, Variable::Part, _)));
-            if compares && is_part { self.read(operand) } else { self.value(operand) }
-        });
-        list("op", e.op.span(), [symbol.to_string(), left, right])
-    }
-
-    /// `if c { a } else { b }`
-    fn conditional(&mut self, e: &ExprIf) -> String {
-        let parts = self.scoped(|lower| {
-            let condition = lower.condition(&e.cond);
-            [condition, lower.block(&e.then_branch)]
-        });
-        let otherwise = match &e.else_branch {
-            Some((_, branch)) => self.expr(branch),
-            None => list("unit", e.if_token.span, [""; 0]),
-        };
-        list("if", e.if_token.span, parts.into_iter().chain([otherwise]))
-    }
-
-    /// A condition with `let` among its conjuncts; what they bind stays in scope.
-    fn condition(&mut self, e: &Expr) -> String {
-        match e {
-            Expr::Binary(ExprBinary { left, op: BinOp::And(and), right, .. }) => {
-                let parts = ["&&".to_string(), self.condition(left), self.condition(right)];
-                list("op", and.spans[0], parts)
-            }
-            Expr::Let(e) => {
-                let value = self.scrutinee(&e.expr, [&*e.pat].into_iter(), e.let_token.span);
-                let pattern = self.pattern_of(&e.pat, &e.expr);
-                list("letc", e.let_token.span, [pattern, value])
-            }
-            other => self.value(other),
-        }
-    }
-
-    fn matching(&mut self, e: &ExprMatch) -> String {
-        let mut parts = vec![self.scrutinee(&e.expr, e.arms.iter().map(unguarded), e.match_token.span)];
-        parts.extend(e.arms.iter().map(|arm| self.scoped(|lower| lower.arm(arm, &e.expr))));
-        list("match", e.match_token.span, parts)
-    }
-
-    /// A value that is matched against patterns. A `&mut` parameter may be taken apart, but `mut q` would be a second way to change it.
-    pub(super) fn scrutinee<'p>(&mut self, e: &Expr, patterns: impl Iterator<Item = &'p Pat> + Clone, at: Span) -> String {
-        let value = if patterns.clone().any(binds_whole_mutably) { self.value(e) } else { self.read(e) };
-        self.matched(patterns, at, value)
-    }
-
-    /// A pattern that `matched` is matched against. The parts of a mutable reference are mutable references.
-    pub(super) fn pattern_of(&mut self, pattern: &Pat, matched: &Expr) -> String {
-        let (is_mutable, mark) = (self.mutable_reference(matched).is_some(), self.scope.len());
-        let text = self.pattern(pattern);
-        for (_, variable) in self.scope[mark..].iter_mut().filter(|(_, variable)| is_mutable && *variable == Variable::Value) {
-            *variable = Variable::Part;
-        }
-        text
-    }
-
-    fn arm(&mut self, arm: &Arm, matched: &Expr) -> String {
-        let mut parts = match &arm.pat {
-            Pat::Guard(guarded) => {
-                self.guard_runs_once(&guarded.pat, &guarded.guard);
-                vec![self.pattern_of(&guarded.pat, matched), self.value(&guarded.guard)]
-            }
-            pattern => vec![self.pattern_of(pattern, matched)],
-        };
-        parts.push(self.expr(&arm.body));
-        plain("arm", parts)
+        let [left, right] = [&*e.left, &*e.right].map(|operand| if compares { self.read(operand) } else { self.value(operand) });
+        operation(e.op.span(), symbol, &left, &right)
     }
 
     /// `Self { .. }`, `Leader { first: q }`, `Faults::Value { at_most: k }`
@@ -285,18 +238,17 @@ pub(super) fn field_position(e: &ExprField) -> Span {
     }
 }
 
-fn unguarded(arm: &Arm) -> &Pat {
-    if let Pat::Guard(guarded) = &arm.pat { &guarded.pat } else { &arm.pat }
-}
-
-/// Whether a pattern binds the whole value to a `mut` variable.
-fn binds_whole_mutably(pattern: &Pat) -> bool {
-    match pattern {
-        Pat::Ident(name) => name.mutability.is_some() || name.subpat.as_ref().is_some_and(|(_, inner)| binds_whole_mutably(inner)),
-        Pat::Paren(inner) => binds_whole_mutably(&inner.pat),
-        Pat::Or(alternatives) => alternatives.cases.iter().any(binds_whole_mutably),
-        _ => false,
-    }
+/// A binary operator. Those on bits are methods in the IR.
+pub(super) fn operation(at: Span, symbol: &str, left: &str, right: &str) -> String {
+    let name = match symbol {
+        "&" => "$and",
+        "|" => "$or",
+        "^" => "$xor",
+        "<<" => "$shl",
+        ">>" => "$shr",
+        _ => return op(at, symbol, left, right),
+    };
+    method(at, name, &[left, right])
 }
 
 /// The expression without parentheses.
@@ -313,15 +265,5 @@ pub(super) fn member(member: &Member) -> String {
     match member {
         Member::Named(ident) => ident.unraw().to_string(),
         Member::Unnamed(index) => index.index.to_string(),
-    }
-}
-
-/// Whether the value of `e` is `()` because it changes a place.
-pub(super) fn is_change(e: &Expr) -> bool {
-    match strip(e) {
-        Expr::Assign(_) => true,
-        Expr::Binary(e) => reject::compound(&e.op).is_some(),
-        Expr::MethodCall(e) => builtins::MUTATING.contains(&e.method.unraw().to_string().as_str()),
-        _ => false,
     }
 }

@@ -3,25 +3,38 @@
 
 use super::Lower;
 use super::expr::member;
-use super::names::constructor;
+use super::names::{Name, classify, constant, constructor};
 use super::types::has_name;
 use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::visit::{self, Visit};
-use syn::{Expr, Lit, Pat, PatIdent, PatOr};
+use syn::{Expr, ExprPath, Lit, Pat, PatIdent, PatOr};
 
 impl Lower<'_> {
-    /// Reports the alternatives of `pattern` for which `guard` could be evaluated twice with different results.
-    pub(super) fn guard_runs_once(&mut self, pattern: &Pat, guard: &Expr) {
+    /// Reports the alternatives of `pattern` for which `guard` could be evaluated twice with different results. Returns whether it
+    /// may be evaluated twice at all.
+    pub(super) fn check_guard(&mut self, pattern: &Pat, guard: &Expr) -> bool {
+        let mut may_repeat = false;
         for alternatives in Parts::of(pattern).alternatives {
             let cases: Vec<&Pat> = alternatives.cases.iter().collect();
             let bound = cases.first().map(|case| Parts::of(case).bound).unwrap_or_default();
             let is_read = has_name(guard.to_token_stream(), &bound.iter().map(String::as_str).collect::<Vec<_>>());
-            if is_read && cases.iter().enumerate().any(|(k, a)| cases[..k].iter().any(|b| !disjoint(a, b))) {
+            let overlap = cases.iter().enumerate().any(|(k, a)| cases[..k].iter().any(|b| !disjoint(a, b)));
+            may_repeat |= overlap;
+            if is_read && overlap {
                 let help = "write an arm with the guard for each alternative";
                 self.errors.add(alternatives, "a guard on overlapping alternatives is outside the subset", help);
             }
         }
+        may_repeat
+    }
+}
+
+/// Whether a path in a pattern is a constant.
+pub(super) fn is_constant(path: &ExprPath) -> bool {
+    match classify(path) {
+        Name::Own(name) => constant(&name),
+        other => matches!(other, Name::Constant(_)),
     }
 }
 
@@ -42,7 +55,7 @@ impl<'a> Parts<'a> {
 
 impl<'a> Visit<'a> for Parts<'a> {
     fn visit_pat_ident(&mut self, pattern: &'a PatIdent) {
-        self.bound.extend(Some(pattern.ident.unraw().to_string()).filter(|name| name != "None"));
+        self.bound.extend(Some(pattern.ident.unraw().to_string()).filter(|name| !name.starts_with(char::is_uppercase)));
         visit::visit_pat_ident(self, pattern);
     }
     fn visit_pat_or(&mut self, pattern: &'a PatOr) {
@@ -56,7 +69,7 @@ fn disjoint(a: &Pat, b: &Pat) -> bool {
     match (inner(a), inner(b)) {
         (Pat::Or(alternatives), other) | (other, Pat::Or(alternatives)) => alternatives.cases.iter().all(|case| disjoint(case, other)),
         (a, b) => match (split(a), split(b)) {
-            (Some((a, _)), Some((b, _))) if a != b => true,
+            (Some((a, _)), Some((b, _))) if a != b => !a.is_empty() && !b.is_empty(),
             (Some((_, a)), Some((_, b))) => a.iter().any(|(field, a)| b.iter().any(|(other, b)| field == other && disjoint(a, b))),
             _ => false,
         },
@@ -78,6 +91,7 @@ fn split(pattern: &Pat) -> Option<(String, Vec<(String, &Pat)>)> {
     fn numbered<'a>(fields: impl IntoIterator<Item = &'a Pat>) -> Vec<(String, &'a Pat)> {
         fields.into_iter().enumerate().map(|(k, field)| (k.to_string(), field)).collect()
     }
+    // The name is empty for a struct, and for a variant without its enum.
     let variant = |path| constructor(path).variant().unwrap_or_default();
     Some(match pattern {
         Pat::Lit(literal) => match &literal.lit {
@@ -86,7 +100,7 @@ fn split(pattern: &Pat) -> Option<(String, Vec<(String, &Pat)>)> {
             _ => return None,
         },
         Pat::Ident(name) if name.ident == "None" => ("None".to_string(), vec![]),
-        Pat::Path(path) => (variant(&path.path), vec![]),
+        Pat::Path(path) if !is_constant(path) => (variant(&path.path), vec![]),
         Pat::Tuple(tuple) => (String::new(), numbered(&tuple.elems)),
         Pat::TupleStruct(tuple) => (variant(&tuple.path), numbered(&tuple.elems)),
         Pat::Struct(named) => (variant(&named.path), named.fields.iter().map(|f| (member(&f.member), &*f.pat)).collect()),

@@ -1,5 +1,6 @@
 //! What is outside the subset, in words: a message, and a hint that shows the way out.
 
+use super::builtins;
 use super::names::Name;
 use crate::errors::NATIVE;
 use syn::{BinOp, Expr, Lit, Macro};
@@ -18,27 +19,16 @@ fn outside(what: &str, help: &str) -> Words {
 /// A kind of expression that is never accepted, or not where it stands.
 pub fn expression(e: &Expr) -> Words {
     match e {
-        Expr::ForLoop(_) | Expr::While(_) | Expr::Loop(_) => {
-            outside("loops are", "use a method of the collection: `all`, `any`, `count`, `filter`, `map`, `Map::on(&set, |k| ..)`")
+        Expr::While(_) | Expr::Loop(_) => {
+            outside("`while` and `loop` are", "bound the number of iterations: `for _ in 0..limit { if done { break; } .. }`")
         }
-        Expr::Return(_) => outside("`return` is", "make it the last expression, with `if .. { .. } else { .. }`"),
-        Expr::Break(_) | Expr::Continue(_) => outside("`break` and `continue` are", "write `if .. { .. } else { .. }`"),
-        Expr::Try(_) => outside("`?` is", "write `if let Some(v) = .. { .. } else { .. }`"),
-        Expr::Cast(_) => outside("casts are", "counts, rounds and indices are all `usize`: declare the field as `usize`"),
-        Expr::Macro(e) => macro_call(&e.mac),
         Expr::Unsafe(_) => outside("`unsafe` is", ""),
         Expr::Async(_) | Expr::Await(_) => {
             outside("`async` and `await` are", "a round is a pure function of state and mailbox: nothing to wait for")
         }
-        Expr::Range(_) => outside("ranges are", "compare with `<=` and `<`"),
-        Expr::Array(_) | Expr::Repeat(_) => outside("array literals are", "write `Set::of([a, b])`"),
-        Expr::Reference(_) => outside("`&mut` is", "assign to the field itself: `p.field = ..`"),
-        Expr::Closure(_) => {
-            outside("a closure as a value is", "write it as an argument: `mailbox.count(|m| ..)`; shared logic goes to a `#[pure] fn`")
-        }
+        Expr::Closure(_) => closure_value(),
         Expr::Let(_) => words("`let` can be a condition only in an `if`", "write `if let .. = .. { .. } else { .. }`, or a `match`"),
-        Expr::Block(_) => outside("labelled blocks are", "write `if .. { .. } else { .. }`"),
-        Expr::Const(_) => outside("`const` blocks are", "write the number, or a field of the parameters"),
+        Expr::Const(_) => outside("`const` blocks are", "declare a `const` item"),
         Expr::Infer(_) => words("`_` is not a value", "write the value"),
         _ => outside("this expression is", ""),
     }
@@ -62,22 +52,63 @@ pub fn macro_call(mac: &Macro) -> Words {
         "println" | "print" | "eprintln" | "eprint" | "dbg" | "trace" | "debug" | "info" | "warn" | "error" => {
             "rounds are pure: delete it; traces show every state"
         }
-        "assert" | "assert_eq" | "assert_ne" | "debug_assert" | "debug_assert_eq" | "debug_assert_ne" => {
-            "state it in the `#[spec]` block: `#[invariant] pub fn name(s: &System<Self>) -> bool { .. }`"
-        }
-        "matches" => "write `match e { pattern => true, _ => false }`",
-        "vec" => "write `Set::of([a, b])` or `Set::new()`",
-        "todo" | "unimplemented" => "write the value",
-        "panic" | "unreachable" => "handle the case: `silent()`, or leave the state as it is",
+        "todo" | "unimplemented" => "write the code, or `panic!()` if the case must not occur",
         "format" | "concat" | "stringify" => "strings are outside the subset: use a number or an enum",
         _ => "write the code that it expands to",
     };
     outside(&format!("the macro `{name}!` is"), help)
 }
 
-/// An assignment to what is not a place of the state.
+/// A change of what is not a mutable place.
 pub fn place(message: impl Into<String>) -> Words {
-    words(message, "assign to a field of the state, `p.field = ..`, or to a variable declared by `let mut name = ..`")
+    words(message, "change a field of the state, a variable declared by `let mut`, or what a `&mut` points to")
+}
+
+/// A change of the variable `name` where no variable from outside may change.
+pub fn frozen(name: &str) -> Words {
+    words(
+        format!("`{name}` changes inside a closure, a debug assertion or a guard of alternatives"),
+        "change it in a statement, `for` loop or `if let`; a closure in a variable needs `let mut`",
+    )
+}
+
+/// A mutable reference, or an option of one, where its place cannot be followed.
+pub fn mutable_value() -> Words {
+    words(
+        "a mutable reference as a value is outside the subset",
+        "bind it directly with `let`, `if let` or `match`, in each branch by itself; to read only, borrow with `&`, `get` or `as_ref`",
+    )
+}
+
+/// An iterator over mutable references that is not the source of a loop.
+pub fn mutable_iterator() -> Words {
+    words("this use of an iterator over mutable references is outside the subset", "loop over it with `for`; to read only, write `iter()`")
+}
+
+/// A closure that is neither called nor an argument of an operation.
+pub fn closure_value() -> Words {
+    words(
+        "a closure as a value is outside the subset",
+        "bind it with `let f = |x| ..;` and call it, or pass it to a method of the language: `mailbox.count(|m| ..)`",
+    )
+}
+
+/// A method with so many arguments that is certainly neither of the language nor the user's.
+pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words> {
+    if name == "component" {
+        return Some(composition());
+    }
+    let foreign = builtins::FOREIGN.iter().find(|(foreign, _)| *foreign == name).filter(|_| takes_closure || arguments == 0);
+    if let Some((_, help)) = foreign {
+        return Some(outside(&format!("`{name}` is"), help));
+    }
+    (takes_closure && builtins::method(name).is_none()).then(|| {
+        let help = match builtins::nearest(name, builtins::METHODS.iter().map(|(known, _)| *known)) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => format!("write a `for` loop or a `match` for what it does, or {NATIVE}"),
+        };
+        words(format!("the method `{name}` with a closure is not in the subset"), help)
+    })
 }
 
 /// A path, not called, that is no variable and no value of the subset.
@@ -105,7 +136,7 @@ fn function_value() -> Words {
 /// A call of something that is not a helper.
 pub fn callee(name: &Name) -> Words {
     match name {
-        Name::Associated(_, function) if super::builtins::COMPOSITION.contains(&function.as_str()) => composition(),
+        Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => composition(),
         Name::Associated(owner, function) => outside(
             &format!("the associated function `{owner}::{function}` is"),
             &format!("write a `#[pure] fn {function}(..)` and call it, or the method form `a.{function}(b)` if the language has it"),

@@ -32,10 +32,6 @@ pub(crate) const DECIDED_BY_RESULT: [&str; 3] = ["collect", "default", "unwrap_o
 pub const UNRESOLVED: char = '?';
 /// The variable of an ascription that stands for a parameter of the enclosing closure; its position follows.
 pub const CLOSURE_PARAMETER: &str = "closure-";
-/// Marks an argument that is a mutable reference to the state or to a part of it.
-pub(super) const MUTABLE_ARGUMENT: &str = ".&mut";
-/// Marks an argument that is a mutable reference, through which the text cannot assign.
-pub(super) const UNASSIGNABLE_ARGUMENT: &str = ".&mut-part";
 /// Marks a parameter that would keep a mutable reference mutable: see [`may_be_mutable_reference`].
 pub(super) const OPAQUE_PARAMETER: &str = ".opaque";
 /// A type that says nothing about integers.

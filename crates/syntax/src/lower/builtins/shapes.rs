@@ -1,9 +1,9 @@
 //! The public lists of names and shapes, computed from the table at compile time.
 
 use super::Shape;
-use heardof_builtins::{Builtin, Effects, Parameter};
+use heardof_builtins::{Builtin, Derived, Effects, Parameter, Signature};
 
-const OPERATIONS: usize = Builtin::ALL.len();
+const OPERATIONS: usize = Builtin::ALL.len() + Derived::ALL.len();
 const MAX_PARAMETERS: usize = 8;
 const MAX_SHAPES: usize = 6;
 
@@ -41,13 +41,20 @@ impl<const N: usize> List<&'static str, N> {
     }
 }
 
+/// The row with index `k`, primitives first, and whether users can call it.
+const fn row(k: usize) -> (&'static Signature, bool) {
+    match k.checked_sub(Builtin::ALL.len()) {
+        None => (Builtin::ALL[k].signature(), Builtin::ALL[k].is_public()),
+        Some(k) => (Derived::ALL[k].signature(), Derived::ALL[k].is_public()),
+    }
+}
+
 /// Runs the body for each operation that users can call, with its index in the table.
 macro_rules! for_each_public {
     (|$k:ident, $op:ident| $body:expr) => {
         let mut $k = 0;
         while $k < OPERATIONS {
-            let $op = Builtin::ALL[$k];
-            if $op.is_public() {
+            if let ($op, true) = row($k) {
                 $body;
             }
             $k += 1;
@@ -58,7 +65,7 @@ macro_rules! for_each_public {
 const LETTERS: &[List<u8, MAX_PARAMETERS>; OPERATIONS] = &{
     let mut all = [List::new(0); OPERATIONS];
     for_each_public!(|k, op| {
-        let mut rest = op.signature().parameters;
+        let mut rest = op.parameters;
         while let [parameter, others @ ..] = rest {
             all[k].push(if let Parameter::Closure(parameters, _) = parameter { b'0' + parameters.len() as u8 } else { b'e' });
             rest = others;
@@ -68,7 +75,7 @@ const LETTERS: &[List<u8, MAX_PARAMETERS>; OPERATIONS] = &{
 };
 
 const fn shape(k: usize) -> Shape {
-    match (Builtin::ALL[k].signature().parameters, str::from_utf8(LETTERS[k].as_slice())) {
+    match (row(k).0.parameters, str::from_utf8(LETTERS[k].as_slice())) {
         ([Parameter::Array(_)], _) => "[..]",
         (_, Ok(letters)) => letters,
         (_, Err(_)) => panic!("a shape is ASCII"),
@@ -77,8 +84,8 @@ const fn shape(k: usize) -> Shape {
 
 const METHOD_SHAPES: &(List<&str, OPERATIONS>, [List<Shape, MAX_SHAPES>; OPERATIONS]) = &{
     let (mut names, mut shapes) = (List::new(""), [List::new(""); OPERATIONS]);
-    for_each_public!(|k, op| if op.signature().receiver.is_some() {
-        shapes[names.insert(op.name())].insert(shape(k));
+    for_each_public!(|k, op| if op.receiver.is_some() {
+        shapes[names.insert(op.name)].insert(shape(k));
     });
     (names, shapes)
 };
@@ -98,8 +105,8 @@ pub const METHODS: &[(&str, &[Shape])] = {
 pub const FUNCTIONS: &[(&str, Shape)] = {
     const LIST: &List<(&str, Shape), OPERATIONS> = &{
         let mut list = List::new(("", ""));
-        for_each_public!(|k, op| if op.signature().receiver.is_none() {
-            list.push((op.name(), shape(k)));
+        for_each_public!(|k, op| if op.receiver.is_none() {
+            list.push((op.name, shape(k)));
         });
         // Expanded to a `match` before the IR, so it has no row.
         list.push(("broadcast_some", "e"));
@@ -111,8 +118,8 @@ pub const FUNCTIONS: &[(&str, Shape)] = {
 pub const MUTATING: &[&str] = {
     const LIST: &List<&str, OPERATIONS> = &{
         let mut list = List::new("");
-        for_each_public!(|k, op| if op.effects().contains(Effects::ASSIGNS) {
-            list.insert(op.name());
+        for_each_public!(|k, op| if op.effects.contains(Effects::ASSIGNS) {
+            list.insert(op.name);
         });
         list
     };

@@ -1,0 +1,114 @@
+//! Assignments. Rust evaluates the value before the place.
+//!
+//! Example: `v[k + 1] += x` is `{ let key = k + 1; v[key] = v[key] + x }`.
+
+use super::expr::{operation, strip};
+use super::place::Used;
+use super::text::{CHANGEABLE, Step, UNCHANGEABLE, has_exit, preceded, unit};
+use super::tree::Tree;
+use super::{Item, Lower, Variable};
+use crate::sexp::{list, plain, quoted};
+use proc_macro2::Span;
+use syn::spanned::Spanned;
+use syn::{Expr, ExprAssign, ExprBinary};
+
+impl Lower<'_> {
+    /// `place = e`, `(a, b) = e`
+    pub(super) fn assign(&mut self, e: &ExprAssign) -> String {
+        let (at, value) = (e.eq_token.span, self.value(&e.right));
+        if !matches!(strip(&e.left), Expr::Tuple(_) | Expr::Infer(_)) {
+            return self.store(&e.left, at, value, self.is_constant(&e.right));
+        }
+        let mut targets = vec![];
+        let mut steps = vec![Step::Bind(self.assignee(&e.left, &mut targets), value)];
+        steps.extend(targets.into_iter().map(|(target, variable)| Step::Run(self.store(target, at, variable, true))));
+        preceded(at, &steps, unit(at))
+    }
+
+    /// The pattern for the left side of a destructuring assignment. `targets` gets its places, each with its variable.
+    fn assignee<'e>(&mut self, e: &'e Expr, targets: &mut Vec<(&'e Expr, String)>) -> String {
+        match strip(e) {
+            Expr::Infer(_) => "_".to_string(),
+            Expr::Tuple(tuple) if tuple.elems.is_empty() => "_".to_string(),
+            Expr::Tuple(tuple) => plain("tp", tuple.elems.iter().map(|e| self.assignee(e, targets)).collect::<Vec<_>>()),
+            target => {
+                let variable = self.fresh("value");
+                targets.push((target, variable.clone()));
+                variable
+            }
+        }
+    }
+
+    fn store(&mut self, target: &Expr, at: Span, value: String, is_constant: bool) -> String {
+        let mut steps = vec![];
+        let place = self.place(target, Used::Once, &mut steps);
+        if let Some((variable, Variable::Place, _)) = self.root(self.origin(target)) {
+            let captures = |body: &str| body.split([' ', '(', ')']).any(|word| word == variable);
+            self.flow.closures.values_mut().for_each(|closure| closure.is_stale |= captures(&closure.body));
+        }
+        let is_ordered = is_constant || steps.is_empty() && (is_fixed(&place) || !has_effects(&place) && !has_effects(&value));
+        let value = if is_ordered { value } else { self.first(value, &mut steps) };
+        preceded(at, &steps, list("set", at, [place, value]))
+    }
+
+    /// `place += e` is `place = place + e`.
+    pub(super) fn compound(&mut self, e: &ExprBinary, symbol: &str) -> String {
+        let (at, mut steps) = (e.op.span(), vec![]);
+        let mut value = self.value(&e.right);
+        let place = self.place(&e.left, Used::Repeatedly, &mut steps);
+        let is_ordered = self.is_constant(&e.right) || steps.is_empty() && self.leaves_alone(&mut value, &place);
+        let value = if is_ordered { value } else { self.first(value, &mut steps) };
+        preceded(at, &steps, list("set", at, [place.clone(), operation(at, symbol, &place, &value)]))
+    }
+
+    /// A variable that is bound to `value` before all `steps`.
+    fn first(&mut self, value: String, steps: &mut Vec<Step>) -> String {
+        let variable = self.fresh("value");
+        steps.insert(0, Step::Bind(variable.clone(), value));
+        variable
+    }
+
+    /// Whether the number at `place` can be read before `value`. A helper that gets the whole state of `update` by its name loses the
+    /// permission to change it.
+    fn leaves_alone(&self, value: &mut String, place: &str) -> bool {
+        let (Some(mut tree), Some(place)) = (Tree::parse(value), Tree::parse(place)) else { return true };
+        tree.rewrite(&mut |node| {
+            let is_helper = node.head == "call" && !node.word.contains("::") && self.rules.item == Item::Round;
+            for argument in node.parts.iter_mut().filter(|_| is_helper) {
+                if argument.is_changeable() && argument.parts[0].is_atom() && self.is_parameter(&argument.parts[0].word) {
+                    argument.word = quoted(UNCHANGEABLE);
+                }
+            }
+        });
+        let changes = |node: &Tree| {
+            let is_of_number = |target: &Tree| node.head == "method" && node.parts[0].is_changeable() && is_same(target, &place);
+            let only_reads = node.is("method", "min") || node.is("method", "max");
+            !only_reads
+                && node.targets().any(|target| target.overlaps(&place) && !(std::ptr::eq(target, &node.parts[0]) && is_of_number(target)))
+        };
+        let is_left_alone = !tree.any(&changes) && (!has_exit(value) || is_fixed(&place.to_string()));
+        if is_left_alone {
+            *value = tree.to_string();
+        }
+        is_left_alone
+    }
+
+    fn is_parameter(&self, name: &str) -> bool {
+        self.scope.iter().any(|(variable, kind)| variable == name && *kind == Variable::Reference)
+    }
+}
+
+/// Whether both are the same variable or field.
+fn is_same(a: &Tree, b: &Tree) -> bool {
+    a.path() == b.path() && is_fixed(&a.to_string()) && is_fixed(&b.to_string())
+}
+
+/// Whether a place is a variable or its fields, so that nothing in it is evaluated.
+fn is_fixed(place: &str) -> bool {
+    !place.contains("(index@") && !place.contains("(method@")
+}
+
+/// Whether evaluating the text may change a variable or leave the function.
+fn has_effects(text: &str) -> bool {
+    has_exit(text) || text.contains("(set@") || text.contains(&quoted(CHANGEABLE))
+}

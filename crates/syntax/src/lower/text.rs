@@ -1,0 +1,103 @@
+//! The forms that several translations write.
+//!
+//! Example: `preceded(at, &[Step::Bind("k", "1")], "k")` is `(block (let k 1) k)`.
+
+use crate::sexp::{list, plain, quoted};
+use proc_macro2::Span;
+
+/// Marks a receiver or an argument that the call may change.
+pub const CHANGEABLE: &str = ".&mut";
+/// Marks an argument that is a mutable reference, but that the call must not change.
+pub const UNCHANGEABLE: &str = ".&mut-part";
+
+/// What precedes an expression, as a statement or as a conjunct of a condition.
+#[derive(Clone)]
+pub enum Step {
+    /// A pattern, and the value that it binds.
+    Bind(String, String),
+    /// An expression that is evaluated for its effects.
+    Run(String),
+    /// A condition that a pattern sets.
+    Test(String),
+}
+
+impl Step {
+    /// The step where its pattern is irrefutable.
+    pub fn statement(&self, at: Span) -> String {
+        match self {
+            Step::Bind(pattern, value) => list("let", at, [pattern, value]),
+            Step::Run(effect) => effect.clone(),
+            Step::Test(condition) => choice(at, condition, &unit(at), &call(at, "$panic", &[])),
+        }
+    }
+
+    pub fn conjunct(&self, at: Span) -> String {
+        match self {
+            Step::Bind(pattern, value) => list("letc", at, [pattern, value]),
+            Step::Run(effect) => list("letc", at, ["_", effect]),
+            Step::Test(condition) => condition.clone(),
+        }
+    }
+}
+
+/// `value` after the steps.
+pub fn preceded(at: Span, steps: &[Step], value: String) -> String {
+    sequence(at, steps.iter().map(|step| step.statement(at)).chain([value]).collect())
+}
+
+/// The condition that all steps succeed.
+pub fn conjunction(at: Span, steps: &[Step]) -> String {
+    steps.iter().map(|step| step.conjunct(at)).reduce(|a, b| op(at, "&&", &a, &b)).unwrap_or_else(|| "true".to_string())
+}
+
+/// A block; one statement is itself.
+pub fn sequence(at: Span, mut statements: Vec<String>) -> String {
+    if statements.len() == 1 { statements.remove(0) } else { list("block", at, statements) }
+}
+
+pub fn unit(at: Span) -> String {
+    list("unit", at, [""; 0])
+}
+
+pub fn none(at: Span) -> String {
+    list("variant", at, ["None", "()"])
+}
+
+pub fn some(at: Span, value: &str) -> String {
+    list("variant", at, ["Some", &format!("((0 {value}))")])
+}
+
+pub fn some_pattern(inner: &str) -> String {
+    plain("pv", ["Some", &format!("((0 {inner}))")])
+}
+
+pub fn choice(at: Span, condition: &str, then: &str, otherwise: &str) -> String {
+    list("if", at, [condition, then, otherwise])
+}
+
+pub fn op(at: Span, symbol: &str, left: &str, right: &str) -> String {
+    list("op", at, [symbol, left, right])
+}
+
+pub fn call(at: Span, name: &str, arguments: &[&str]) -> String {
+    list("call", at, [name].iter().chain(arguments))
+}
+
+/// The receiver is the first operand.
+pub fn method(at: Span, name: &str, operands: &[&str]) -> String {
+    list("method", at, [name].iter().chain(operands))
+}
+
+/// A closure with one parameter.
+pub fn lambda(at: Span, parameter: &str, body: &str) -> String {
+    list("lam", at, [&format!("({parameter})"), body])
+}
+
+pub fn changeable(at: Span, place: &str) -> String {
+    list("ascribe", at, [&quoted(CHANGEABLE), place])
+}
+
+/// Whether the text has a `return`, `?`, `break` or `continue`.
+pub fn has_exit(text: &str) -> bool {
+    text.contains("(exit@")
+}
