@@ -114,7 +114,6 @@ table! {
     Integer(StdInteger) on Some(A) => {
         DivCeil "div_ceil" (Arg(A)) -> A, [Number(A)], [];
         IsMultipleOf "is_multiple_of" (Arg(A)) -> Bool, [Number(A)], [];
-        CheckedDiv "checked_div" (Arg(A)) -> Opt(&A), [Number(A)], [];
         Abs "abs" () -> A, [Number(A)], [];
     }
 

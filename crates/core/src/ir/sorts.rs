@@ -8,6 +8,7 @@
 //! state, `s[i].x` has the sort of the field, and `==` makes ?1 the same. That sort is what `exists_value` ranges over, so it is
 //! written into the closure ([`Lambda::sorts`](super::Lambda::sorts)).
 
+mod collections;
 mod data;
 mod exhaustive;
 pub(crate) mod fragment;
@@ -24,9 +25,11 @@ pub mod typing;
 mod written;
 
 use super::ascription::{self, Ascription, Erased};
+use super::reserved::{self, LoopSyntax};
 use super::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks};
 use crate::datum::Sort;
 use crate::declarations::Declarations;
+use pending::{Pending, Use};
 use resolution::{Callee, Resolution};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -36,6 +39,8 @@ use written::Generics;
 
 pub use ty::Ty;
 
+pub(crate) use collections::item_of;
+pub(crate) use methods::instance;
 pub(crate) use numbers::calculates;
 
 /// The most nodes in a type; a struct or enum counts as one. `let b = (a, a);` doubles a type.
@@ -93,7 +98,9 @@ pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
 pub(crate) fn infer_lowered(algorithm: &mut Algorithm, declarations: &Declarations) -> Result<(), SortError> {
     let inference = solve(algorithm)?;
     inference.check_own_operations(algorithm, declarations)?;
-    instances::check(algorithm, &inference.finish(), declarations)?;
+    let resolution = inference.finish();
+    overridden::check_changed_places(algorithm, &resolution)?;
+    instances::check(algorithm, &resolution, declarations)?;
     ascription::remove_erased_operations(algorithm);
     infer(algorithm)
 }
@@ -143,6 +150,7 @@ fn solve(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
     inference.resolution.types.values().try_for_each(|ty| inference.check_size(ty))?;
     inference.check_aliases()?;
     inference.check_literals()?;
+    inference.check_defaults()?;
     for (param, function, at) in &inference.ranged {
         if inference.solver.sort(param, &inference.structs).is_none() {
             let message = "the sort of the values quantified over is not known; write it on the closure: `|v: &V|`".to_string();
@@ -170,23 +178,14 @@ enum Demand {
     Join,
     /// `Some(..)`, `Set::new()`, `(..)`: a value.
     Value,
+    /// `Default::default()`, `unwrap_or_default`: a default value.
+    Default,
 }
 
 /// A demand, and where it is made.
 struct Demanded {
     is: Demand,
     of: Ty,
-    function: String,
-    at: Pos,
-}
-
-/// A method call or field access that waits for its receiver to be known.
-struct Pending<'a> {
-    name: &'a str,
-    receiver: Ty,
-    /// The call and its arguments; `None` for a field.
-    call: Option<(&'a Expr, Vec<Arg>)>,
-    result: Ty,
     function: String,
     at: Pos,
 }
@@ -223,6 +222,8 @@ struct Inference<'a> {
     /// The unknowns that stand for written names which inference does not know, with those names.
     opaque: Vec<(Ty, String)>,
     instances: instances::Instances<'a>,
+    /// Whether a sort or a written type is an array.
+    has_arrays: bool,
     /// The result so far; its types still contain unknowns.
     resolution: Resolution<'a>,
 }
@@ -231,6 +232,7 @@ type Inferred<T> = Result<T, SortError>;
 
 fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
     match sort {
+        _ if let Some(contents) = sort.as_btree() => collect(contents, structs),
         Sort::Struct(name, fields) => {
             structs.insert(name.to_string(), sort.clone());
             fields.iter().for_each(|(_, s)| collect(s, structs));
@@ -249,6 +251,12 @@ fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
     }
 }
 
+/// The type of a parameter, if it is `self`: `T` in a function `T::name`, otherwise the state.
+fn parameter(function: &Function, name: &str, state: &Sort, structs: &BTreeMap<String, Sort>) -> Option<Ty> {
+    let owner = function.name.split_once("::").map_or(Some(state), |(owner, _)| structs.get(owner));
+    owner.filter(|_| name == "self").map(Ty::of)
+}
+
 impl<'a> Inference<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
         let mut structs = BTreeMap::new();
@@ -257,14 +265,18 @@ impl<'a> Inference<'a> {
         let mut solver = Solver::default();
         let mut signatures = BTreeMap::new();
         for f in callable(algorithm) {
-            let params = f.params.iter().map(|p| if p == "self" { Ty::of(&algorithm.state) } else { solver.fresh() }).collect();
+            let params = f.params.iter().map(|p| parameter(f, p, &algorithm.state, &structs).unwrap_or_else(|| solver.fresh())).collect();
             signatures.insert(f.name.clone(), Signature { generics: vec![], params, result: solver.fresh() });
         }
-        Inference {
+        let mut inference = Inference {
             generics: algorithm.generics.iter().map(|(name, _, sort)| (name.clone(), sort.clone())).collect(),
             methods: callable(algorithm).filter(|f| f.params.first().is_some_and(|p| p == "self")).map(|f| f.name.clone()).collect(),
             ..Self::around([&algorithm.state, &algorithm.parameters, &algorithm.request], solver, structs, signatures)
-        }
+        };
+        let mut sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message));
+        inference.has_arrays = sorts.any(|sort| sort.any(&|part| part.array_len().is_some()));
+        inference.resolution.changing = callable(algorithm).map(|f| (f.name.as_str(), reserved::changed_parameters(f))).collect();
+        inference
     }
 
     /// Before the first function, in a text with these sorts of state, parameters and request.
@@ -275,6 +287,7 @@ impl<'a> Inference<'a> {
         signatures: BTreeMap<String, Signature>,
     ) -> Self {
         Inference {
+            has_arrays: structs.values().any(|sort| sort.any(&|part| part.array_len().is_some())),
             solver,
             structs,
             generics: BTreeMap::new(),
@@ -429,14 +442,14 @@ impl<'a> Inference<'a> {
             }
             ExprNode::Field(of, name) => {
                 let of = self.expr(of)?;
-                self.field(&of, name)?
+                self.used(&of, Use::Field(name))?
             }
-            ExprNode::Index(s, i) => {
-                let (s, i) = (self.expr(s)?, self.expr(i)?);
-                self.unify(&s, &Ty::System)?;
-                self.unify(&i, &Ty::Pid)?;
-                self.own.state.clone()
+            ExprNode::Index(of, index) => {
+                let (of, index) = (self.expr(of)?, self.expr(index)?);
+                self.used(&of, Use::Index(index))?
             }
+            node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
+            node if let Some(operands) = reserved::changing_body(node) => self.changing_body(operands)?,
             ExprNode::Call(name, args) => {
                 let args = self.args(args)?;
                 self.call(e, name, &args)?
@@ -444,10 +457,7 @@ impl<'a> Inference<'a> {
             ExprNode::Method(name, receiver, args) => {
                 let receiver = self.expr(receiver)?;
                 let args = self.args(args)?;
-                match self.solver.resolve(&receiver) {
-                    receiver if self.must_wait(&receiver, name) => self.postpone(name, receiver, Some((e, args))),
-                    receiver => self.method(e, name, &receiver, &args)?,
-                }
+                self.used(&receiver, Use::Method(e, name, args))?
             }
             ExprNode::Op(op, a, b) => {
                 let (a, b) = (self.expr(a)?, self.expr(b)?);
@@ -455,8 +465,9 @@ impl<'a> Inference<'a> {
             }
             ExprNode::Not(e) => {
                 let ty = self.expr(e)?;
-                self.unify(&ty, &Ty::Bool)?;
-                Ty::Bool
+                let result = self.used(&ty, Use::Not)?;
+                self.unify(&result, &ty)?;
+                ty
             }
             ExprNode::Lambda(_) => return self.fail("expected a value, found a closure"),
             ExprNode::Struct(name, fields, base) => self.structure(name, fields, base.as_deref())?,

@@ -4,6 +4,8 @@
 //! tree in which
 //!
 //! * a call is a [`Builtin`] of the table or a [`Callee`] of the algorithm, and a constructor is a [`Constructor`];
+//! * a [`Derived`] operation is replaced by its expansion, and a `&mut` parameter by a further result that the caller assigns;
+//! * an iterator is always a chain from a [`SourceOp`] to a [`ConsumerOp`] or a [`Loop`], never the value of a variable;
 //! * each variable has a unique id, so no analysis deals with shadowing;
 //! * parameters are constant, except for the state in `update`;
 //! * `let t = s` of a system, context, mailbox or heard-of sets is replaced by `s`;
@@ -13,6 +15,7 @@
 //!
 //! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead, and build calls with [`source`].
 
+mod expand;
 pub mod ghost;
 mod lower;
 mod placement;
@@ -225,7 +228,7 @@ impl Typed {
 impl Function {
     /// Whether it is a method of the state.
     pub fn is_method(&self) -> bool {
-        self.params.first().is_some_and(|first| &*first.name == "self")
+        !self.name.contains("::") && self.params.first().is_some_and(|first| &*first.name == "self")
     }
 
     /// What a call may read or do, apart from its arguments.

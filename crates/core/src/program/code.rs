@@ -9,12 +9,17 @@
 //!
 //! Conditions and unsigned numbers are trees of their own, [`Test`] and [`Count`], so that they are computed without making values of them.
 
+mod chain;
+
+pub(super) use chain::{Adapter, Chain, Consumer};
+
 use super::step::Step;
 use super::value::AnyValue;
 use crate::Mailbox;
 use crate::datum::Sort;
-use crate::ir::Op;
+use crate::ir::{Op, Pos};
 use crate::semantics::Stuck;
+use crate::typed::WordOp;
 
 /// A compiled function.
 #[derive(Clone, Debug)]
@@ -29,6 +34,8 @@ pub(super) struct Routine {
 
 pub(super) type Unary = fn(&AnyValue) -> Step<AnyValue>;
 pub(super) type Binary = fn(&AnyValue, &AnyValue) -> Step<AnyValue>;
+/// A function that may panic. The error is the message.
+pub(super) type Partial = fn(&[AnyValue]) -> Step<Result<AnyValue, String>>;
 /// A function of a mailbox and further arguments.
 pub(super) type OnMailbox = fn(&Mailbox<AnyValue>, &[AnyValue]) -> Step<AnyValue>;
 /// A function of the messages, each after the result of a closure for it.
@@ -108,6 +115,7 @@ pub(super) enum Code {
     /// `Progress::Sync`
     Sync(Box<Count>),
     Method(Box<Method>),
+    Consume(Box<(Chain, Consumer)>),
     Stuck(Box<Stuck>),
     /// Records that a branch is taken.
     Mark(super::branches::Mark),
@@ -343,6 +351,12 @@ pub(super) enum Method {
     MapOn(Code, Lambda),
     FilterSet(Code, Filter),
     MapSet(Code, Lambda),
+    // Of sequences and integers.
+    Sequence(Box<[Code]>),
+    Sorted(Code, Lambda),
+    /// An operation that may panic, with its position.
+    Partial(Box<[Code]>, Partial, Pos),
+    Word(WordOp, [Sort; 2], Box<[Code]>),
     // Of other values.
     Rotate(Code, Count),
     RotateFrom(Code, Code, Count),

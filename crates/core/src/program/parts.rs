@@ -3,7 +3,7 @@
 use super::step::{Step, wrong};
 use super::value::{AnyValue, Bare};
 use crate::semantics::Stuck;
-use crate::{Phase, Pid};
+use crate::{Datum, Phase, Pid};
 
 #[inline]
 pub(super) fn pid(value: &AnyValue) -> Step<Pid> {
@@ -29,6 +29,32 @@ pub(super) fn elements(value: &AnyValue) -> Step<&[AnyValue]> {
 
 pub(super) fn entries(value: &AnyValue) -> Step<&[(AnyValue, AnyValue)]> {
     if let Bare::Map(entries) = &value.bare { Ok(entries) } else { wrong("not a map") }
+}
+
+/// A number of any integer type.
+pub(super) fn integer(value: &AnyValue) -> Step<i128> {
+    match value.bare {
+        Bare::Nat(k) => Ok(k.into()),
+        Bare::Int(k) => Ok(k.into()),
+        _ => wrong("not a number"),
+    }
+}
+
+/// The value of a number that a sort has computed.
+pub(super) fn number(number: Datum) -> AnyValue {
+    AnyValue::bare(match number {
+        Datum::Nat(k) => Bare::Nat(k),
+        Datum::Int(k) => Bare::Int(k),
+        _ => Bare::Unit,
+    })
+}
+
+/// The most elements of a sequence that a step builds.
+const MAX_SEQUENCE_LEN: usize = 1 << 20;
+
+/// `len`, if a sequence may be so long.
+pub(super) fn sequence_len(len: usize) -> Step<usize> {
+    if len <= MAX_SEQUENCE_LEN { Ok(len) } else { wrong("a `Vec` has more than 2^20 elements; keep it shorter") }
 }
 
 /// The union of two sets.

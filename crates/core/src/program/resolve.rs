@@ -1,7 +1,9 @@
 //! Compiles the typed program to [`Code`]: variables become stack slots and registers, and operations become their evaluation.
 
 mod builtins;
+mod chains;
 mod patterns;
+mod sequences;
 mod total;
 
 use super::branches::Marks;
@@ -203,10 +205,10 @@ impl<'a> Resolver<'a> {
             Node::Field(of, member) => Term::Code(project(self.code(of), member)),
             Node::Index(system, process) => Term::Code(state(self.subject(system)?, false, self.code(process))),
             Node::Call(callee, args) => Term::Code(self.call(*callee, args)),
-            Node::Builtin(op, args) => self.builtin(*op, args)?,
+            Node::Builtin(op, args) => self.builtin(e, *op, args)?,
             Node::Op(op, a, b) => self.operation(*op, a, b),
             Node::Not(e) => Term::Test(Test::Not(Box::new(self.test(e)))),
-            Node::For(_) => return wrong("no evaluation"),
+            Node::For(repeated) => self.repetition(repeated)?,
             Node::Lambda(_) => return wrong("expected a value, found a closure"),
             Node::Construct(constructor, fields, base) => Term::Code(self.construct(e, *constructor, fields, base.as_deref())),
             Node::Tuple(es) => Term::Code(Code::Tuple(es.iter().map(|e| self.code(e)).collect())),

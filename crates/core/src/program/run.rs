@@ -2,6 +2,7 @@
 //!
 //! Everything is evaluated in the order of compiled code, and gets stuck where that panics.
 
+mod chains;
 mod conditions;
 mod mailbox;
 mod methods;
@@ -9,7 +10,7 @@ mod patterns;
 mod quantified;
 
 use super::code::{Change, Code, Local, Method, Place, Register, Root, Routine, Send, Target, Who};
-use super::parts::{elements, fields, pid};
+use super::parts::{elements, fields, number, pid};
 use super::step::{Step, Surroundings, wrong};
 use super::subject::Subjects;
 use super::value::{AnyValue, Bare};
@@ -270,12 +271,12 @@ impl<'a> Frame<'a> {
             Code::Signed(of) => {
                 let (sort, op, a, b) = &**of;
                 let (a, b) = (self.int(a)?, self.int(b)?);
-                signed(sort.calculate(*op, a.into(), b.into()).map_err(Box::new)?)
+                number(sort.calculate(*op, a.into(), b.into()).map_err(Box::new)?)
             }
             Code::SignedSaturating(of) => {
                 let (sort, a, b) = &**of;
                 let (a, b) = (self.int(a)?, self.int(b)?);
-                signed(sort.saturating_sub(a.into(), b.into()).unwrap_or(Datum::Unit))
+                number(sort.saturating_sub(a.into(), b.into()).unwrap_or(Datum::Unit))
             }
             Code::Tuple(parts) => AnyValue::bare(Bare::Fields(parts.iter().map(|part| self.eval(part)).collect::<Step<Arc<[_]>>>()?)),
             Code::Make(make) => {
@@ -336,6 +337,7 @@ impl<'a> Frame<'a> {
             Code::Send(send) => self.send(send)?,
             Code::Sync(count) => answer::of_progress(Progress::Sync(self.count(count)? as usize)),
             Code::Method(method) => return self.method(method),
+            Code::Consume(of) => return self.consume(&of.0, &of.1),
             Code::Mark(mark) => {
                 mark.set();
                 AnyValue::UNIT
@@ -445,10 +447,6 @@ impl<'a> Frame<'a> {
 /// A list in which `gone` items at `place` are replaced.
 fn changed<T: Clone>(items: &[T], place: usize, gone: usize, new: Option<T>) -> Arc<[T]> {
     items[..place].iter().cloned().chain(new).chain(items[place + gone..].iter().cloned()).collect::<Vec<T>>().into()
-}
-
-fn signed(number: Datum) -> AnyValue {
-    AnyValue::bare(if let Datum::Int(k) = number { Bare::Int(k) } else { Bare::Unit })
 }
 
 #[inline]

@@ -6,6 +6,7 @@
 use super::Stuck;
 use crate::datum::{Datum, Sort};
 use crate::ir::Op;
+use heardof_builtins::WordOp;
 
 impl Sort {
     /// `a op b` between numbers of this sort, as compiled code with overflow checks has it.
@@ -27,6 +28,37 @@ impl Sort {
             _ => return Err(Stuck::Sort(format!("`{}` is not an arithmetic operator", op.symbol()))),
         };
         self.number(result).ok_or(too_large)
+    }
+
+    /// `a.op(b)` for an `a` of this sort. `result` is the sort of the number that it returns.
+    pub(crate) fn word_operation(&self, op: WordOp, a: i128, b: i128, result: &Sort) -> Result<Datum, Stuck> {
+        let range = result.range().zip(self.range());
+        let Some((range, own)) = range else { return Err(Stuck::Sort("not an integer type".into())) };
+        let (least, most, own_size) = (*range.start(), *range.end(), own.end() - own.start() + 1);
+        let checked = |k: Option<i128>| Ok(Datum::Option(k.and_then(|k| result.number(k)).map(Into::into)));
+        // The number of values is a power of two, so the low bits of a wrapped `i128` are right.
+        let wrapped = |k: i128| (k.wrapping_sub(least) & (most - least)) + least;
+        let shift = || u32::try_from(b).ok().filter(|bits| *bits < own_size.ilog2()).ok_or(Stuck::Overflow);
+        let k = match op {
+            WordOp::And => a & b,
+            WordOp::Or => a | b,
+            WordOp::Xor => a ^ b,
+            WordOp::Not => wrapped(!a),
+            WordOp::ShiftLeft => wrapped(a << shift()?),
+            WordOp::ShiftRight => a >> shift()?,
+            WordOp::Cast => wrapped(a),
+            WordOp::Pow => u32::try_from(b).ok().and_then(|exponent| a.checked_pow(exponent)).ok_or(Stuck::Overflow)?,
+            WordOp::CountOnes => (a & (own_size - 1)).count_ones().into(),
+            WordOp::CheckedAdd => return checked(a.checked_add(b)),
+            WordOp::CheckedSub => return checked(a.checked_sub(b)),
+            WordOp::CheckedMul => return checked(a.checked_mul(b)),
+            WordOp::SaturatingAdd => (a + b).clamp(least, most),
+            WordOp::SaturatingMul => a.saturating_mul(b).clamp(least, most),
+            WordOp::WrappingAdd => wrapped(a + b),
+            WordOp::WrappingSub => wrapped(a - b),
+            WordOp::WrappingMul => wrapped(a.wrapping_mul(b)),
+        };
+        result.number(k).ok_or(Stuck::Overflow)
     }
 
     /// `a.saturating_sub(b)`.
@@ -57,6 +89,33 @@ mod tests {
                     let wanted = wanted.map(|k| crate::Value::to_datum(&k)).ok_or(stuck);
                     assert_eq!(sort.calculate(op, a as i128, b as i128), wanted, "{a} {} {b} of {sort}", op.symbol());
                 }
+                let datum = |k: $word| Ok(crate::Value::to_datum(&k));
+                let checked = |k: Option<$word>| Ok(crate::Value::to_datum(&k));
+                let panicking = |k: Option<$word>| k.map_or(Err(Stuck::Overflow), datum);
+                let small = u32::try_from(b).ok();
+                let table = [
+                    (WordOp::And, datum(a & b)),
+                    (WordOp::Or, datum(a | b)),
+                    (WordOp::Xor, datum(a ^ b)),
+                    (WordOp::Not, datum(!a)),
+                    (WordOp::ShiftLeft, panicking(small.and_then(|b| a.checked_shl(b)))),
+                    (WordOp::ShiftRight, panicking(small.and_then(|b| a.checked_shr(b)))),
+                    (WordOp::Pow, panicking(small.and_then(|b| a.checked_pow(b)))),
+                    (WordOp::CheckedAdd, checked(a.checked_add(b))),
+                    (WordOp::CheckedSub, checked(a.checked_sub(b))),
+                    (WordOp::CheckedMul, checked(a.checked_mul(b))),
+                    (WordOp::SaturatingAdd, datum(a.saturating_add(b))),
+                    (WordOp::SaturatingMul, datum(a.saturating_mul(b))),
+                    (WordOp::WrappingAdd, datum(a.wrapping_add(b))),
+                    (WordOp::WrappingSub, datum(a.wrapping_sub(b))),
+                    (WordOp::WrappingMul, datum(a.wrapping_mul(b))),
+                ];
+                for (op, wanted) in table {
+                    assert_eq!(sort.word_operation(op, a as i128, b as i128, &sort), wanted, "{op:?} of {a} and {b} of {sort}");
+                }
+                let to = |op, word| sort.word_operation(op, a as i128, 0, &Sort::Word(word));
+                assert_eq!(to(WordOp::CountOnes, "u32"), Ok(Datum::Nat(a.count_ones().into())));
+                assert_eq!((to(WordOp::Cast, "u8"), to(WordOp::Cast, "i32")), (Ok(Datum::Nat((a as u8).into())), Ok(Datum::Int((a as i32).into()))));
                 assert_eq!(sort.saturating_sub(a as i128, b as i128), Some(crate::Value::to_datum(&a.saturating_sub(b))));
             }
             assert_eq!((sort.number($word::MIN as i128 - 1), sort.number($word::MAX as i128 + 1)), (None, None), "{sort}");

@@ -21,7 +21,7 @@ impl<'a> Inference<'a> {
                 Some(ty) => Ok(ty.clone()),
                 None => self.fail(format!("a tuple of {} has no field `{name}`", items.len())),
             },
-            Ty::Var(_) => Ok(self.postpone(name, of.clone(), None)),
+            Ty::Var(_) => self.fail(format!("a number has no field `{name}`")),
             other => self.fail(format!("{other} has no field `{name}`")),
         }
     }

@@ -2,6 +2,7 @@
 //!
 //! Its free variables may have unknown types, and it need not be well typed. The result is never evaluated or proved.
 
+use super::pending::Use;
 use super::resolution::{Callee, Resolution};
 use super::{SortError, Ty, solve};
 use crate::ir::{Algorithm, Function};
@@ -17,11 +18,11 @@ pub(crate) fn resolve<'a>(algorithm: &'a Algorithm, fragment: &'a Function, mut 
     if inference.settle().is_err() {
         // The calls that still wait have a free variable as their receiver, which is taken to be a value.
         for pending in &inference.pending {
-            let Some((call, args)) = &pending.call else { continue };
+            let Use::Method(call, name, args) = &pending.what else { continue };
             let owners = [Owner::Set, Owner::Option, Owner::Map, Owner::Integer, Owner::Phase, Owner::Pid, Owner::Value];
-            let mut named = owners.into_iter().filter_map(|owner| Builtin::find(owner, pending.name));
+            let mut named = owners.into_iter().filter_map(|owner| Builtin::find(owner, name));
             let builtin = named.find(|op| op.signature().parameters.len() == args.len()).map(Callee::Builtin);
-            let helper = inference.methods.contains(pending.name).then_some(Callee::Helper(pending.name));
+            let helper = inference.methods.contains(*name).then_some(Callee::Helper(name));
             inference.resolution.callees.extend(helper.or(builtin).map(|callee| (std::ptr::from_ref(*call), callee)));
         }
     }

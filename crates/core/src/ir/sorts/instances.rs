@@ -129,8 +129,15 @@ impl<'a> Inference<'a> {
     }
 
     fn fresh_signature(&mut self, function: &Function) -> Signature {
-        let params = function.params.iter().map(|p| if p == "self" { self.own.state.clone() } else { self.solver.fresh() }).collect();
+        let params = function.params.iter().map(|p| self.receiver(function, p).unwrap_or_else(|| self.solver.fresh())).collect();
         Signature { generics: vec![], params, result: self.solver.fresh() }
+    }
+
+    /// The type of the parameter `name` if it is `self`, and has no type arguments that could differ between calls.
+    fn receiver(&self, function: &Function, name: &str) -> Option<Ty> {
+        let declared = self.signatures.get(&function.name)?.params.first().filter(|_| name == "self")?;
+        let is_generic = function.name.contains("::") && !matches!(declared, Ty::Named(of) if !self.instances.types.contains_key(of));
+        (!is_generic).then(|| declared.clone())
     }
 
     /// Whether this helper is inferred at its calls, and not by itself.
@@ -199,8 +206,14 @@ impl<'a> Inference<'a> {
     pub(super) fn note_arithmetic(&mut self, e: &'a Expr) {
         let operand = match &e.node {
             _ if !self.instances.is_active => return,
-            ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, operand, _) => operand,
-            ExprNode::Method(name, operand, _) if Builtin::find(Owner::Integer, name).is_some() => operand,
+            ExprNode::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, operand, _) => &**operand,
+            ExprNode::Method(name, operand, _)
+                if [Owner::Integer, Owner::Word].into_iter().any(|owner| Builtin::find(owner, name).is_some()) =>
+            {
+                operand
+            }
+            ExprNode::Method(name, ..) if name == "sum" => e,
+            ExprNode::Not(operand) => operand,
             _ => return,
         };
         if let Some(ty) = self.resolution.ty(operand) {

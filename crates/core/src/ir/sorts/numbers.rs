@@ -51,7 +51,9 @@ impl Inference<'_> {
     pub(super) fn check_operands(&self) -> Inferred<()> {
         for demand in &self.demands {
             let message = match (demand.is, self.solver.settled(&demand.of)) {
-                (Demand::Order | Demand::Value, _) | (_, Ty::Var(_)) | (Demand::Number, Ty::Nat | Ty::Word(_)) => continue,
+                (Demand::Order | Demand::Value | Demand::Default, _) | (_, Ty::Var(_)) | (Demand::Number, Ty::Nat | Ty::Word(_)) => {
+                    continue;
+                }
                 (Demand::Number, ty) => format!("`{ty}` is not a number; write a `#[pure] fn` instead of the operator"),
                 // A struct or an enum can implement `JoinSemilattice`. The tools that need its `join` report that they lack it.
                 (Demand::Join, Ty::Set(_) | Ty::Named(_)) => continue,

@@ -1,11 +1,32 @@
-//! Finds calls of the user's own `clone`, `min`, `*` and the like, which the IR would take for the standard ones.
+//! Finds calls of the user's own `clone`, `min`, `*` and the like, which the IR would take for the standard ones, and calls that
+//! change what may not change.
 
+use super::resolution::Resolution;
 use super::{Inference, Inferred, SortError, Ty};
 use crate::datum::Sort;
 use crate::declarations::Declarations;
-use crate::ir::ascription::Erased;
+use crate::ir::ascription::{Erased, mutable_reference};
 use crate::ir::{Algorithm, Expr, ExprNode};
-use heardof_builtins::{Builtin, Owner};
+
+/// Refuses a call that changes an operand which the source has not marked as a place that may change there.
+pub(super) fn check_changed_places(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Inferred<()> {
+    let mut errors = vec![];
+    for function in algorithm.all_functions() {
+        let Ok(body) = &function.body else { continue };
+        body.walk(&mut |e| {
+            if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
+                && resolution.builtin(e).is_none()
+                && resolution.changed(e).into_iter().any(|place| mutable_reference(place).is_none())
+            {
+                let name = name.trim_start_matches('$');
+                let help = "call it on the state in `update` or on a `let mut` variable, and outside closures: use a `for` loop";
+                let message = format!("`{name}` changes a value that cannot change here; {help}");
+                errors.push(SortError { function: function.name.clone(), at: e.at, message });
+            }
+        });
+    }
+    errors.into_iter().next().map_or(Ok(()), Err)
+}
 
 impl Inference<'_> {
     /// Refuses an operation that the IR erases or takes for a built-in one, where rustc calls the user's code.
@@ -28,13 +49,14 @@ impl Inference<'_> {
     fn own_operation<'e>(&self, e: &'e Expr, declarations: &Declarations) -> Option<(&'static str, &'e str)> {
         let named = |e: &Expr| if let Ty::Named(name) = self.solver.resolve(self.resolution.ty(e)?) { Some(name) } else { None };
         if let ExprNode::Method(name, receiver, _) = &e.node {
-            let is_built_in = Builtin::find(Owner::Value, name).is_some();
+            let is_built_in = self.resolution.helper(e).is_none();
             return named(receiver).filter(|of| is_built_in && declarations.defines(of, name)).map(|of| (of, name.as_str()));
         }
         let (erased, receiver) = Erased::of(&e.node)?;
         let of = named(receiver)?;
         // A wrapper compares like its only field, which it is assumed to dereference to.
         let unwraps = erased.is_dereference() && matches!(self.structs.get(of), Some(Sort::Struct(_, fields)) if fields.len() == 1);
-        (declarations.defines(of, erased.operation) || erased.is_never_standard && !unwraps).then_some((of, erased.operation))
+        let is_own = declarations.defines(of, erased.operation) || self.signatures.contains_key(&format!("{of}::{}", erased.operation));
+        (is_own || erased.is_never_standard && !unwraps).then_some((of, erased.operation))
     }
 }

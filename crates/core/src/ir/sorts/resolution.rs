@@ -2,14 +2,15 @@
 
 use super::Ty;
 use crate::datum::Sort;
-use crate::ir::{Expr, Function, Lambda};
-use heardof_builtins::Builtin;
+use crate::ir::{Expr, ExprNode, Function, Lambda};
+use heardof_builtins::{Builtin, Derived, Effects};
 use std::collections::BTreeMap;
 
 /// What a call refers to.
 #[derive(Clone, Copy)]
 pub(crate) enum Callee<'a> {
     Builtin(Builtin),
+    Derived(Derived),
     Helper(&'a str),
 }
 
@@ -26,6 +27,8 @@ pub struct Resolution<'a> {
     pub(crate) binders: BTreeMap<Binder, Ty>,
     /// For a binder in a later alternative of an or-pattern, that of the first alternative.
     pub(crate) alternatives: BTreeMap<Binder, Binder>,
+    /// For each helper, the positions of its `&mut` parameters.
+    pub(crate) changing: BTreeMap<&'a str, Vec<usize>>,
     pub(crate) structs: BTreeMap<String, Sort>,
     pub(crate) ordered: Vec<Sort>,
     /// The types of the numbers in expressions and patterns.
@@ -44,14 +47,31 @@ impl Resolution<'_> {
     pub fn builtin(&self, e: &Expr) -> Option<Builtin> {
         match self.callees.get(&std::ptr::from_ref(e))? {
             Callee::Builtin(op) => Some(*op),
-            Callee::Helper(_) => None,
+            Callee::Derived(_) | Callee::Helper(_) => None,
         }
+    }
+
+    /// The derived operation that a node of the algorithm calls.
+    pub fn derived(&self, e: &Expr) -> Option<Derived> {
+        if let Callee::Derived(op) = self.callees.get(&std::ptr::from_ref(e))? { Some(*op) } else { None }
+    }
+
+    /// The places that a node of the algorithm changes: the target of an assignment, or the `&mut` operands of a call.
+    pub fn changed<'e>(&self, e: &'e Expr) -> Vec<&'e Expr> {
+        let positions: &[usize] = match self.callees.get(&std::ptr::from_ref(e)) {
+            Some(Callee::Builtin(op)) if op.effects().contains(Effects::ASSIGNS) => &[0],
+            Some(Callee::Derived(op)) if op.effects().contains(Effects::ASSIGNS) => &[0],
+            Some(Callee::Helper(name)) => self.changing.get(name).map_or(&[], Vec::as_slice),
+            None if matches!(e.node, ExprNode::Set(..)) => &[0],
+            _ => &[],
+        };
+        positions.iter().filter_map(|position| e.children().get(*position).copied()).collect()
     }
 
     /// The name of the helper that a node of the algorithm calls.
     pub fn helper(&self, e: &Expr) -> Option<&str> {
         match self.callees.get(&std::ptr::from_ref(e))? {
-            Callee::Builtin(_) => None,
+            Callee::Builtin(_) | Callee::Derived(_) => None,
             Callee::Helper(name) => Some(name),
         }
     }

@@ -93,7 +93,7 @@ impl Ty {
     }
 
     /// Whether it can be kept in an option, a tuple or a set. The others are what functions are given, and only asked.
-    pub(super) fn is_value(&self) -> bool {
+    pub(crate) fn is_value(&self) -> bool {
         !matches!(self, Ty::Context | Ty::System | Ty::HeardOf | Ty::Mailbox(_) | Ty::Outbox(_)) && self.as_iterator().is_none()
     }
 

@@ -135,8 +135,9 @@ impl<'a> Inference<'a> {
         let unmet = self.demands.iter().filter_map(|demanded| {
             let ty = self.solver.settled(&demanded.of);
             let message = match (demanded.is, &ty) {
-                (_, Ty::Var(_)) | (Demand::Number, Ty::Nat | Ty::Word(_)) => return None,
+                (_, Ty::Var(_)) | (Demand::Default, _) | (Demand::Number, Ty::Nat | Ty::Word(_)) => return None,
                 (Demand::Value, ty) if ty.is_value() => return None,
+                (Demand::Value, ty) if ty.as_iterator().is_some() => "an iterator cannot be stored; `collect` it into a `Vec`".to_string(),
                 (Demand::Value, _) => format!("a `{ty}` argument can be queried, but not used as a value"),
                 (Demand::Number, _) => format!("`{ty}` is not a number"),
                 (Demand::Order, ty) if !ty.is_value() => format!("a `{ty}` argument has no order"),

@@ -51,6 +51,11 @@ impl<'a> Inference<'a> {
                 _ => Ty::Tuple(items),
             });
         }
+        if let Some(inner) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            let element = inner.rsplit_once(';').filter(|(_, len)| !len.contains(']')).map_or(inner, |(element, _)| element);
+            self.has_arrays |= element != inner;
+            return Ok(Ty::sequence(self.written(element, generics)?));
+        }
         let (path, arguments) = text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
         let name = path.trim_end_matches([':', ' ']).rsplit("::").next().unwrap_or(path).trim();
         let generic = self.generics.get(name).filter(|_| generics == Generics::Instantiated);
@@ -65,6 +70,9 @@ impl<'a> Inference<'a> {
             ("Option", [ty]) => Ty::Option(boxed(ty)),
             ("Set", [ty]) => Ty::Set(boxed(ty)),
             ("Map", [key, value]) => Ty::Map(boxed(key), boxed(value)),
+            ("Vec", [ty]) => Ty::sequence(ty.clone()),
+            ("BTreeSet", [ty]) => Ty::btree(Ty::Set(boxed(ty))),
+            ("BTreeMap", [key, value]) => Ty::btree(Ty::Map(boxed(key), boxed(value))),
             ("Mailbox", [ty]) => Ty::Mailbox(boxed(ty)),
             ("Outbox", [ty]) => Ty::Outbox(boxed(ty)),
             ("Context", _) => Ty::Context,
@@ -94,7 +102,7 @@ impl<'a> Inference<'a> {
     fn all_written(&mut self, list: &str, generics: Generics) -> Inferred<Vec<Ty>> {
         let mut depth = 0;
         let parts = list.split(|c| {
-            depth += i32::from(matches!(c, '<' | '(')) - i32::from(matches!(c, '>' | ')'));
+            depth += i32::from(matches!(c, '<' | '(' | '[')) - i32::from(matches!(c, '>' | ')' | ']'));
             c == ',' && depth == 0
         });
         parts.filter(|part| !part.trim().is_empty()).map(|part| self.written(part, generics)).collect()

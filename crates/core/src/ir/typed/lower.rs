@@ -1,8 +1,10 @@
 //! Builds the typed tree from the IR and the result of inference.
 
-use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Member, Node, Pattern, Variable};
-use super::{Effects, Function, Owner, Resolution, Round, Spec, Ty, Typed};
+use super::expand::{Builder, Expanded};
+use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Loop, Member, Node, Pattern, Variable};
+use super::{Derived, Function, Owner, Resolution, Round, Spec, StdFunction, StdOption, Ty, Typed};
 use crate::Sort;
+use crate::ir::reserved::{self, LoopSyntax};
 use crate::ir::sorts::resolution::{self, Binder};
 use crate::ir::sorts::{SortError, callable};
 use crate::ir::{self, ExprNode, Pat, Pos};
@@ -34,7 +36,7 @@ struct Lowering<'a> {
     assigned: BTreeSet<Binder>,
     /// Those, and the variables of which a part changes.
     changed: BTreeSet<Binder>,
-    next_id: u32,
+    builder: Builder,
     function: &'a str,
     at: Pos,
     depth: usize,
@@ -46,10 +48,8 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
-            let mutates =
-                matches!(e.node, ExprNode::Set(..)) || resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ASSIGNS));
-            if mutates {
-                e.children()[0].walk(&mut |part| changed.extend(resolution.uses.get(&std::ptr::from_ref(part)).copied()));
+            for place in resolution.changed(e) {
+                place.walk(&mut |part| changed.extend(resolution.uses.get(&std::ptr::from_ref(part)).copied()));
             }
             if let ExprNode::Set(place, _) = &e.node {
                 assigned.extend(resolution.uses.get(&std::ptr::from_ref(&**place)).copied());
@@ -69,7 +69,7 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
         variables: BTreeMap::new(),
         assigned,
         changed,
-        next_id: 0,
+        builder: Builder::default(),
         function: "",
         at: Pos::default(),
         depth: 0,
@@ -85,16 +85,20 @@ pub(super) fn algorithm<'a>(source: &'a ir::Algorithm, resolution: &'a Resolutio
     for ir::SpecText { name, kind, speaks, function, .. } in &source.specs {
         specs.push(Spec { name: name.clone(), kind: kind.clone(), speaks: *speaks, function: this.function(function)? });
     }
+    let (init, halted) = (this.function(&source.init)?, this.optional(&source.halted)?);
+    let (coordinator, faults) = (this.optional(&source.coordinator)?, this.optional(&source.faults)?);
+    let ordered = this.builder.ordered.iter().filter_map(|ty| resolution.sort(ty)).chain(resolution.ordered.iter().cloned());
+    numbers.extend(this.builder.numbers);
     Ok(Typed {
         source: source.clone(),
-        init: this.function(&source.init)?,
-        halted: this.optional(&source.halted)?,
-        coordinator: this.optional(&source.coordinator)?,
-        faults: this.optional(&source.faults)?,
+        init,
+        halted,
+        coordinator,
+        faults,
         rounds,
         helpers,
         specs,
-        ordered: resolution.ordered.clone(),
+        ordered: ordered.collect::<BTreeSet<Sort>>().into_iter().collect(),
         numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).collect(),
         structs: resolution.structs.clone(),
         forwarding_terminates: Default::default(),
@@ -158,9 +162,8 @@ impl<'a> Lowering<'a> {
         while let Some(first) = self.resolution.alternatives.get(&binder) {
             binder = *first;
         }
-        self.next_id += 1;
-        let id = self.next_id;
-        self.variables.entry(binder).or_insert_with(|| Variable { id, name: name.into() }).clone()
+        let variable = self.builder.variable(name);
+        self.variables.entry(binder).or_insert(variable).clone()
     }
 
     /// The body of a function or closure. Each of `params` that it changes is copied to a new variable first, so the tools can rely
@@ -172,8 +175,7 @@ impl<'a> Lowering<'a> {
         originals.sort();
         let mut statements = vec![];
         for (original, binder) in &originals {
-            self.next_id += 1;
-            let copy = Variable { id: self.next_id, ..original.clone() };
+            let copy = self.builder.variable(&original.name);
             self.variables.insert(*binder, copy.clone());
             let value = Expr::new(Node::Var(original.clone()), self.resolution.binders[binder].clone(), self.at);
             statements.push(Expr::new(Node::Let(Pattern::Bind(copy), Box::new(value)), Ty::Unit, self.at));
@@ -200,8 +202,51 @@ impl<'a> Lowering<'a> {
             Node::Lambda(closure) => closure.body.ty.clone(),
             _ => self.resolution.ty(e).ok_or_else(|| self.error("this expression has no type"))?.clone(),
         };
+        let expanded = self.expanded(e, Expr::new(node, ty, e.at))?;
         (self.at, self.depth) = (outer, self.depth - 1);
-        Ok(Expr::new(node, ty, e.at))
+        Ok(expanded)
+    }
+
+    /// `plain` is `e` with its parts lowered. The result has only primitives, and assigns only to variables and their fields.
+    fn expanded(&mut self, e: &'a ir::Expr, plain: Expr) -> Lowered<Expr> {
+        let expanded: Expanded = match (self.resolution.derived(e), plain.node) {
+            (Some(op), Node::Tuple(mut operands)) => {
+                if matches!(op, Derived::Function(StdFunction::Default) | Derived::Option(StdOption::UnwrapOrDefault)) {
+                    operands.push(self.default(&plain.ty)?);
+                }
+                self.builder.at(self.at).derived(op, operands, &plain.ty)
+            }
+            (_, Node::Tuple(parts)) if reserved::changing_body(&e.node).is_some() => Ok(self.builder.at(self.at).with_new_values(parts)),
+            (_, Node::Call(callee, args)) => {
+                let changed = reserved::changed_parameters(self.callable[callee.index]);
+                self.builder.at(e.at).helper_call(callee, args, &changed, plain.ty)
+            }
+            (_, node) => self.builder.at(self.at).primitive(Expr::new(node, plain.ty, plain.at)),
+        };
+        expanded.map_err(|message| self.error(message))
+    }
+
+    /// `Default::default()`
+    fn default(&mut self, ty: &Ty) -> Lowered<Expr> {
+        let node = match ty {
+            Ty::Tuple(items) => Node::Tuple(items.iter().map(|item| self.default(item)).collect::<Lowered<_>>()?),
+            Ty::Named(name) if let Some(index) = self.by_name.get(format!("{name}::default").as_str()).copied() => {
+                Node::Call(Callee { index, effects: self.helper(index)?.effects() }, vec![])
+            }
+            _ => {
+                let empty = self.builder.at(self.at).empty(ty);
+                return empty.ok_or_else(|| self.error(format!("the tools know no default value of `{ty}`; write the value")));
+            }
+        };
+        Ok(Expr::new(node, ty.clone(), self.at))
+    }
+
+    fn repetition(&mut self, repeated: LoopSyntax<'a>) -> Lowered<Node> {
+        let source = self.expr(repeated.source)?;
+        let source = self.builder.at(self.at).iterate(source).map_err(|message| self.error(message))?;
+        let Lambda { mut params, body } = self.closure(repeated.body)?;
+        let until = repeated.until.map(|until| self.expr(until)).transpose()?;
+        Ok(Node::For(Box::new(Loop { pattern: params.remove(0).0, source, body: *body, until })))
     }
 
     fn boxed(&mut self, e: &'a ir::Expr) -> Lowered<Box<Expr>> {
@@ -223,10 +268,12 @@ impl<'a> Lowering<'a> {
             }
             ExprNode::Field(of, name) => self.field(of, name)?,
             ExprNode::Index(system, process) => Node::Index(self.boxed(system)?, self.boxed(process)?),
+            node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
+            node if let Some(operands) = reserved::changing_body(node) => Node::Tuple(self.all(operands)?),
             ExprNode::Call(name, _) | ExprNode::Method(name, ..) => self.call(e, name)?,
             ExprNode::Op(op, a, b) => Node::Op(*op, self.boxed(a)?, self.boxed(b)?),
             ExprNode::Not(inner) => Node::Not(self.boxed(inner)?),
-            ExprNode::Lambda(closure) => self.closure(closure)?,
+            ExprNode::Lambda(closure) => Node::Lambda(self.closure(closure)?),
             ExprNode::Struct(name, fields, base) => self.construct(self.structure(name)?, fields, base.as_deref())?,
             ExprNode::Variant(name, fields) => self.construct(self.variant(name)?, fields, None)?,
             ExprNode::Tuple(items) => Node::Tuple(self.all(items)?),
@@ -256,6 +303,8 @@ impl<'a> Lowering<'a> {
         let args = self.all(e.children())?;
         match self.resolution.callees.get(&std::ptr::from_ref(e)) {
             Some(resolution::Callee::Builtin(op)) => Ok(Node::Builtin(*op, args)),
+            // `expanded` takes the operands from here.
+            Some(resolution::Callee::Derived(_)) => Ok(Node::Tuple(args)),
             Some(resolution::Callee::Helper(name)) => {
                 let index = self.by_name[name];
                 Ok(Node::Call(Callee { index, effects: self.helper(index)?.effects() }, args))
@@ -264,11 +313,11 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    fn closure(&mut self, closure: &'a ir::Lambda) -> Lowered<Node> {
+    fn closure(&mut self, closure: &'a ir::Lambda) -> Lowered<Lambda> {
         let typed = closure.params.iter().zip(self.resolution.parameters(closure));
         let params: Vec<(Pattern, Ty)> = typed.map(|((pat, _), ty)| Ok((self.pattern(pat)?, ty.clone()))).collect::<Lowered<_>>()?;
         let body = self.body(&params.iter().flat_map(|(pattern, _)| pattern.variables()).collect::<Vec<_>>(), &closure.body)?;
-        Ok(Node::Lambda(Lambda { params, body: Box::new(body) }))
+        Ok(Lambda { params, body: Box::new(body) })
     }
 
     fn arm(&mut self, arm: &'a ir::Arm) -> Lowered<Arm> {

@@ -1,8 +1,8 @@
-//! Where the nondeterministic operations may stand. The tools explore them only there, so every other place is an error.
+//! Where the nondeterministic operations and iterators may stand. The tools explore them only there, so every other place is an error.
 //!
 //! Example: `ctx.choose_from(..)` in `send` is refused, because every tool computes a message once for the sender's state.
 
-use super::{Effects, Expr, Function, Node, Typed};
+use super::{Builtin, Effects, Expr, Function, Node, Typed};
 use crate::ir::sorts::SortError;
 
 /// Fails at the first misplaced operation.
@@ -22,6 +22,13 @@ pub(super) fn check(typed: &Typed) -> Result<(), SortError> {
         if let Some(call) = closure.and_then(choice_in) {
             return refuse(call, "a closure must not call `choose_from`; choose before it with `let`, or use `if let`");
         }
+        if let Some(call) = first(body, &|e| matches!(&e.node, Node::For(repeated) if repeated.body.any(&|part| chooses(part, &choosing))))
+        {
+            return refuse(call, "a loop must not call `choose_from`; choose before it with `let`");
+        }
+        if let Some(iterator) = first(body, &is_stray_iterator).or(Some(body).filter(|body| is_iterator(body))) {
+            return refuse(iterator, "an iterator must be consumed where it is made; write the chain there, or `collect` it into a `Vec`");
+        }
         let is_coordinator = typed.coordinator.as_ref().is_some_and(|coordinator| std::ptr::eq(coordinator, function));
         if let Some(call) = first(body, &|e| calls(e, Effects::ANY_COORDINATOR))
             && !(is_coordinator && is_whole_body(call, body, function))
@@ -30,6 +37,22 @@ pub(super) fn check(typed: &Typed) -> Result<(), SortError> {
         }
     }
     Ok(())
+}
+
+fn is_iterator(e: &Expr) -> bool {
+    e.ty.as_iterator().is_some()
+}
+
+/// Whether the node is an iterator but no part of a chain, or has an iterator as a child without continuing its chain.
+fn is_stray_iterator(e: &Expr) -> bool {
+    match &e.node {
+        Node::Builtin(Builtin::Source(_) | Builtin::Adapter(_) | Builtin::Consumer(_), _) => {
+            let item = e.ty.as_iterator().unwrap_or(&e.ty);
+            item.as_iterator().is_some()
+        }
+        Node::Block(_) | Node::Lambda(_) | Node::For(_) => false,
+        _ => is_iterator(e) || e.children().into_iter().any(is_iterator),
+    }
 }
 
 /// Whether the node itself calls a built-in operation with this effect.

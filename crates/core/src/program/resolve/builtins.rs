@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 impl<'a> Resolver<'a> {
     /// `args` fit the operation's row, with the receiver first.
-    pub(super) fn builtin(&mut self, op: Builtin, args: &'a [Expr]) -> Resolved<Term> {
+    pub(super) fn builtin(&mut self, e: &'a Expr, op: Builtin, args: &'a [Expr]) -> Resolved<Term> {
         Ok(match op {
             Builtin::Function(op) => self.of_function(op, args)?,
             Builtin::Context(op) if self.known(&args[0]).is_some() => self.of_context(op, args),
@@ -44,13 +44,12 @@ impl<'a> Resolver<'a> {
                 let (process, n) = (pid(process)?, ring_size(usize(n)?)?);
                 Ok(AnyValue::pid(caught(|| process.successor(n))?))
             }),
-            Builtin::Panic(_)
-            | Builtin::Word(_)
-            | Builtin::New(_)
-            | Builtin::Vec(_)
-            | Builtin::Source(_)
-            | Builtin::Adapter(_)
-            | Builtin::Consumer(_) => return wrong("no evaluation"),
+            Builtin::Panic(op) => self.of_panic(e, op, args),
+            Builtin::Word(op) => self.of_word(e, op, args)?,
+            Builtin::New(op) => self.of_new(e, op, args),
+            Builtin::Vec(op) => self.of_vec(e, op, args)?,
+            Builtin::Consumer(op) => self.of_consumer(e, op, args)?,
+            Builtin::Source(_) | Builtin::Adapter(_) => return wrong("an iterator is not a value"),
             Builtin::Value(ValueOp::Min) => self.binary(args, |a, b| Ok(a.min(b).clone())),
             Builtin::Value(ValueOp::Max) => self.binary(args, |a, b| Ok(a.max(b).clone())),
             // Sets are the only lattices with an IR.
@@ -59,10 +58,10 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    fn unary(&mut self, args: &'a [Expr], meaning: Unary) -> Term {
+    pub(super) fn unary(&mut self, args: &'a [Expr], meaning: Unary) -> Term {
         Term::method(Method::Unary(self.code(&args[0]), meaning))
     }
-    fn binary(&mut self, args: &'a [Expr], meaning: Binary) -> Term {
+    pub(super) fn binary(&mut self, args: &'a [Expr], meaning: Binary) -> Term {
         let (a, b) = self.pair(&args[0], &args[1]);
         Term::method(Method::Binary(a, b, meaning))
     }

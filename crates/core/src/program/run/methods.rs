@@ -1,11 +1,11 @@
 //! What a text computes of contexts, systems, options, sets and maps.
 
 use super::{AnyValue, Bare, Frame, Step, elements, pid};
-use crate::Pid;
 use crate::process::provided;
 use crate::program::code::{Code, Domain, Each, Method};
-use crate::program::parts::{phase, ring_size, union};
-use crate::semantics::{caught, of_process};
+use crate::program::parts::{fields, integer, number, phase, ring_size, union};
+use crate::semantics::{Stuck, caught, of_process};
+use crate::{Datum, Pid};
 
 impl<'a> Frame<'a> {
     pub(super) fn method(&mut self, method: &'a Method) -> Step<AnyValue> {
@@ -97,6 +97,33 @@ impl<'a> Frame<'a> {
             Method::MapSet(of, lambda) => {
                 let set = self.eval(of)?;
                 AnyValue::set(elements(&set)?.iter().map(|element| self.apply(lambda, [element])).collect::<Step<_>>()?)
+            }
+
+            Method::Sequence(elements) => AnyValue::fields(elements.iter().map(|e| self.eval(e)).collect::<Step<_>>()?),
+            Method::Sorted(of, key) => {
+                let mut elements = fields(&self.eval(of)?)?.to_vec();
+                // `sort_by_key` computes no key unless it compares.
+                if elements.len() > 1 {
+                    let mut keyed = elements.into_iter().map(|e| Ok((self.apply(key, [&e])?, e))).collect::<Step<Vec<_>>>()?;
+                    keyed.sort_by(|(a, _), (b, _)| a.cmp(b));
+                    elements = keyed.into_iter().map(|(_, e)| e).collect();
+                }
+                AnyValue::fields(elements)
+            }
+            Method::Partial(args, meaning, at) => {
+                let mut values = [AnyValue::UNIT; 3];
+                for (value, arg) in values.iter_mut().zip(args) {
+                    *value = self.eval(arg)?;
+                }
+                meaning(&values)?.map_err(|what| Stuck::Panic(format!("{what} ({at})")))?
+            }
+            Method::Word(op, [sort, result], args) => {
+                let a = self.look(&args[0], integer)?;
+                let b = args.get(1).map_or(Ok(0), |b| self.look(b, integer))?;
+                match sort.word_operation(*op, a, b, result)? {
+                    Datum::Option(checked) => AnyValue::option(checked.map(|k| number((*k).clone()))),
+                    k => number(k),
+                }
             }
 
             Method::Rotate(of, n) => {
