@@ -57,6 +57,8 @@ table! {
         Sort "sort" () -> Unit, [Ordered(A)], [ASSIGNS];
         SortUnstable "sort_unstable" () -> Unit, [Ordered(A)], [ASSIGNS];
         SortByKey "sort_by_key" (Closure(&[Ref(&A)], B)) -> Unit, [Ordered(B)], [ASSIGNS];
+        Keys "$keys" () -> Iter(&Usize), [], [];
+        Element "$element" (Arg(Usize)) -> A, [], [];
         SliceFrom "$slice-from" (Arg(Usize)) -> Seq(&A), [], [];
         GetSlice "$get-slice" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         GetSliceFrom "$get-slice-from" (Arg(Usize)) -> Opt(&Seq(&A)), [], [];
@@ -145,6 +147,8 @@ table! {
     Map(StdMap) on Some(Ref(&Map(&A, &B))) => {
         Iter "iter" () -> Iter(&Pair(&Ref(&A), &Ref(&B))), [], [];
         IntoIter "into_iter" () -> Iter(&Pair(&A, &B)), [], [];
+        BorrowedKeys "$keys" () -> Iter(&A), [], [];
+        Element "$element" (Arg(A)) -> Pair(&A, &B), [], [];
         ContainsKey "contains_key" (Arg(Ref(&A))) -> Bool, [], [];
         FirstKeyValue "first_key_value" () -> Opt(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];
         LastKeyValue "last_key_value" () -> Opt(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];
@@ -181,6 +185,8 @@ table! {
         Len "len" () -> Usize, [], [];
         IsEmpty "is_empty" () -> Bool, [], [];
         Get "get" (Arg(Ref(&A))) -> Opt(&Ref(&B)), [], [];
+        BorrowedKeys "$keys" () -> Iter(&A), [], [];
+        Element "$element" (Arg(A)) -> Pair(&A, &B), [], [];
         ContainsKey "contains_key" (Arg(Ref(&A))) -> Bool, [], [];
         FirstKeyValue "first_key_value" () -> Opt(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];
         LastKeyValue "last_key_value" () -> Opt(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];

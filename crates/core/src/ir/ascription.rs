@@ -10,7 +10,9 @@
 //! | `(ascribe-variable 0 "u8" e)` | `0 in u8` | the first parameter has the type `u8` |
 //! | `(ascribe-variable closure-0 "u8" e)` | `closure-0 in u8` | the same of the closure whose body this is |
 //! | `(ascribe ".clone" e)` | `in .clone` | the source applies `clone` to `e`; see [`Erased`] |
-//! | `(ascribe ".&mut" e)` | `in .&mut` | the argument `e` is a mutable reference |
+//! | `(ascribe ".&mut" e)` | `in .&mut` | the operand `e` is a place that the call may change |
+//! | `(ascribe ".&mut-part" e)` | `in .&mut-part` | the operand `e` is a mutable reference, which the call must not change |
+//! | `(ascribe ".;" e)` | `in .;` | `e;`, whose type is `()` |
 //! | `(ascribe-variable 0 ".opaque" e)` | `0 in .opaque` | the written type of the first parameter may be a mutable reference |
 
 use super::{Algorithm, Expr, ExprNode, Pos};
@@ -61,6 +63,10 @@ impl<'a> Erased<'a> {
         Some((Erased { operation: text.trim_end_matches('!'), is_never_standard: text.ends_with('!') }, receiver))
     }
 
+    pub(crate) fn drops_value(self) -> bool {
+        self.operation == ";"
+    }
+
     pub(crate) fn is_dereference(self) -> bool {
         self.operation == "*"
     }
@@ -74,7 +80,12 @@ fn around(e: &Expr) -> impl Iterator<Item = (Ascription<'_>, Pos)> {
 
 /// The place of an argument that is a mutable reference to the state or to a part of it.
 pub(crate) fn mutable_reference(argument: &Expr) -> Option<Pos> {
-    around(argument).find(|(mark, _)| mark.written == ".&mut").map(|(_, at)| at)
+    around(argument).find(|(mark, _)| matches!(mark.written, ".&mut" | ".&mut-part")).map(|(_, at)| at)
+}
+
+/// Whether a call may change this operand.
+pub(crate) fn is_changeable(operand: &Expr) -> bool {
+    around(operand).any(|(mark, _)| mark.written == ".&mut")
 }
 
 /// Whether the helper with this body could receive a mutable reference at `position` without coercing it to a shared one.
@@ -82,12 +93,20 @@ pub(crate) fn has_opaque_parameter(body: &Expr, position: usize) -> bool {
     around(body).any(|(mark, _)| mark.written == ".opaque" && mark.variable.and_then(|k| k.parse().ok()) == Some(position))
 }
 
-/// Replaces each erased operation by its receiver.
-pub(crate) fn remove_erased_operations(algorithm: &mut Algorithm) {
+/// The expression before the semicolon, if `e` is marked as `e;`.
+pub(crate) fn dropped(e: &Expr) -> Option<&Expr> {
+    Erased::of(&e.node).filter(|(erased, _)| erased.drops_value()).map(|(_, inner)| inner)
+}
+
+/// Replaces each erased operation by its receiver. `have_values` says of each [`dropped`] expression, in order, whether it has a value.
+pub(crate) fn remove_erased_operations(algorithm: &mut Algorithm, have_values: &[bool]) {
+    let mut have_values = have_values.iter();
     for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
         body.walk_mut(&mut |e| {
-            while let Some((_, receiver)) = Erased::of(&e.node) {
-                *e = receiver.clone();
+            while let Some((erased, receiver)) = Erased::of(&e.node) {
+                let has_value = erased.drops_value() && have_values.next() == Some(&true);
+                let unit = Expr { node: ExprNode::Unit, at: e.at };
+                *e = if has_value { Expr { node: ExprNode::Block(vec![receiver.clone(), unit]), at: e.at } } else { receiver.clone() };
             }
         });
     }

@@ -5,6 +5,7 @@
 //! | `(call $for source (lam (pattern) body))` | `for pattern in source { body }` |
 //! | `(call $for source (lam (pattern) body) until)` | the same; it ends after an iteration after which `until` holds |
 //! | `(call $mut x y body)` | the body of a function whose parameters `x` and `y` are `&mut` |
+//! | `(field e Role::Leader.next)` | the field of a variant that `e` is known to have; it is a place if `e` is one |
 
 use super::{Expr, ExprNode, Function, Lambda};
 
@@ -37,6 +38,12 @@ pub(crate) fn changed_parameters(function: &Function) -> Vec<usize> {
     let operands = function.body.as_ref().ok().and_then(|body| changing_body(&body.unascribed().node)).unwrap_or_default();
     let position = |e: &Expr| function.params.iter().position(|name| matches!(&e.unascribed().node, ExprNode::Var(used) if used == name));
     operands.split_last().map_or(vec![], |(_, named)| named.iter().filter_map(position).collect())
+}
+
+/// The last name of the variant or struct and the name of its field, if `name` is written `Variant.field`.
+pub(crate) fn variant_field(name: &str) -> Option<(&str, &str)> {
+    let (path, field) = name.rsplit_once('.')?;
+    Some((path.rsplit("::").next().unwrap_or(path), field))
 }
 
 fn operands<'a>(node: &'a ExprNode, reserved: &str) -> Option<&'a [Expr]> {

@@ -101,7 +101,9 @@ pub(crate) fn infer_lowered(algorithm: &mut Algorithm, declarations: &Declaratio
     let resolution = inference.finish();
     overridden::check_changed_places(algorithm, &resolution)?;
     instances::check(algorithm, &resolution, declarations)?;
-    ascription::remove_erased_operations(algorithm);
+    let mut have_values = vec![];
+    visit(algorithm, &mut |e| have_values.extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit))));
+    ascription::remove_erased_operations(algorithm, &have_values);
     infer(algorithm)
 }
 
@@ -425,8 +427,8 @@ impl<'a> Inference<'a> {
     }
 
     fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {
-        if let Some((_, receiver)) = Erased::of(&e.node) {
-            return self.expr(receiver);
+        if let Some((erased, receiver)) = Erased::of(&e.node) {
+            return self.expr(receiver).map(|ty| if erased.drops_value() { Ty::Unit } else { ty });
         }
         if let Some((ascription, inner)) = Ascription::of(&e.node) {
             return self.ascribed(ascription, inner);

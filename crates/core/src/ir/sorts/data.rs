@@ -3,10 +3,19 @@
 use super::ty::Ty;
 use super::{Demand, Inference, Inferred};
 use crate::datum::Sort;
+use crate::ir::reserved::variant_field;
 use crate::ir::{Expr, Pat};
 
 impl<'a> Inference<'a> {
     pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
+        if let Some((variant, field)) = variant_field(name) {
+            let is_enum = |name: &&str| matches!(self.structs.get(*name), Some(Sort::Enum(..)));
+            let Some(owner) = self.solver.name(of).filter(is_enum) else { return self.field(of, field) };
+            let (ty, fields) = self.variant_fields(&format!("{owner}::{variant}"))?;
+            self.unify(of, &ty)?;
+            let found = fields.into_iter().find(|(name, _)| name == field);
+            return found.map_or_else(|| self.fail(format!("`{variant}` has no field `{field}`")), |(_, ty)| Ok(ty));
+        }
         if let Some(ty) = self.solver.open_field(of, name) {
             return Ok(ty);
         }

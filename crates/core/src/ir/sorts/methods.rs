@@ -95,6 +95,7 @@ fn no_method(receiver: &Ty, name: &str) -> String {
     let instead = match name {
         _ if is_of_iterators => format!("; write `.iter().{name}(..)`"),
         "max_by" | "min_by" | "sort_by" | "sort_unstable_by" => format!("; write `{}_key`", name.replace("_unstable", "")),
+        "checked_div" => "; test the divisor with `if`".into(),
         "sort_unstable_by_key" => "; write `sort_by_key`".into(),
         "cmp" | "partial_cmp" => "; compare with `<` and `==`".into(),
         "binary_search" | "partition_point" => "; write `.iter().position(..)`".into(),

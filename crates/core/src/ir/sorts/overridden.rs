@@ -5,7 +5,7 @@ use super::resolution::Resolution;
 use super::{Inference, Inferred, SortError, Ty};
 use crate::datum::Sort;
 use crate::declarations::Declarations;
-use crate::ir::ascription::{Erased, mutable_reference};
+use crate::ir::ascription::{Erased, is_changeable};
 use crate::ir::{Algorithm, Expr, ExprNode};
 
 /// Refuses a call that changes an operand which the source has not marked as a place that may change there.
@@ -16,10 +16,11 @@ pub(super) fn check_changed_places(algorithm: &Algorithm, resolution: &Resolutio
         body.walk(&mut |e| {
             if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
                 && resolution.builtin(e).is_none()
-                && resolution.changed(e).into_iter().any(|place| mutable_reference(place).is_none())
+                && resolution.changed(e).into_iter().any(|place| !is_changeable(place))
             {
                 let name = name.trim_start_matches('$');
-                let help = "call it on the state in `update` or on a `let mut` variable, and outside closures: use a `for` loop";
+                let help =
+                    "call it in a statement of its own, on the state in `update` or a `let mut` variable; for a closure write a `for` loop";
                 let message = format!("`{name}` changes a value that cannot change here; {help}");
                 errors.push(SortError { function: function.name.clone(), at: e.at, message });
             }

@@ -11,11 +11,12 @@ mod keyed;
 mod places;
 mod scalars;
 mod sequences;
+mod stored;
 
 pub(super) use build::Builder;
 
-use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, StdOption, Ty, VecOp, WordOp};
-use super::{MapOp, StdFunction};
+use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, Ty, WordOp};
+use super::{StdBTreeMap, StdFunction, StdMap, StdOption, StdVec};
 use build::Site;
 
 /// An expansion, or the reason why there is none.
@@ -27,6 +28,12 @@ impl Site<'_> {
         let result = match op {
             Derived::Function(StdFunction::Default) => operands.remove(0),
             Derived::Option(StdOption::Unwrap) => self.call(PanicOp::Unwrap, operands),
+            // These are places, so their receivers stay as they are.
+            Derived::Vec(own @ StdVec::Element) => self.of_vec(own, &operands)?,
+            Derived::Map(StdMap::Element) | Derived::BTreeMap(StdBTreeMap::Element) => {
+                let key = self.simple(operands.remove(1));
+                self.of_map(StdMap::Element, &[operands.remove(0), key])?
+            }
             Derived::Iterator(op) => self.of_iterator(op, operands, ty)?,
             Derived::Function(op) => self.of_function(op, operands, ty)?,
             Derived::Vec(own) => self.with_operands(op, operands, |site, operands| site.of_vec(own, operands))?,
@@ -72,10 +79,15 @@ impl Site<'_> {
         let Expr { ty, at, .. } = &e;
         let (ty, at) = (ty.clone(), *at);
         let result = match e.node {
-            Node::Index(of, index) if of.ty.as_sequence().is_some() => self.call(VecOp::At, [*of, *index]),
-            Node::Index(of, key) if matches!(of.ty, Ty::Map(..)) => {
-                let found = self.call(MapOp::Get, [self.contents(*of), *key]);
-                self.call(PanicOp::Unwrap, [found])
+            Node::Index(of, key) if of.ty != Ty::System => self.element(*of, *key),
+            // The value in the entry of a map that a loop borrows.
+            Node::Field(ref entry, ref member)
+                if let Node::Tuple(pair) = &entry.node
+                    && pair.len() == 2
+                    && member.index == 1
+                    && places::is_plain(&pair[0]) =>
+            {
+                pair[1].clone()
             }
             Node::Not(number) if matches!(number.ty, Ty::Nat | Ty::Word(_)) => self.call(WordOp::Not, [*number]),
             Node::Set(place, value) if !places::is_plain(&place) => {
@@ -93,10 +105,10 @@ impl Site<'_> {
                 }
                 Expr::new(Node::Builtin(op, operands), ty, at)
             }
-            Node::Block(mut statements) => {
+            Node::Block(statements) => {
+                let mut statements = self.without_iterator_variables(statements)?;
                 let last = statements.pop();
-                let mut statements: Vec<Expr> = statements.into_iter().map(|statement| self.discarded(statement)).collect();
-                statements.extend(last);
+                let statements = statements.into_iter().map(|statement| self.discarded(statement)).chain(last).collect();
                 Expr::new(Node::Block(statements), ty, at)
             }
             node => Expr::new(node, ty, at),

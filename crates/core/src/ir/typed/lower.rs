@@ -202,7 +202,8 @@ impl<'a> Lowering<'a> {
             Node::Lambda(closure) => closure.body.ty.clone(),
             _ => self.resolution.ty(e).ok_or_else(|| self.error("this expression has no type"))?.clone(),
         };
-        let expanded = self.expanded(e, Expr::new(node, ty, e.at))?;
+        let is_synthesized = matches!((&e.node, &node), (ExprNode::Field(..), Node::Match(..)));
+        let expanded = self.expanded(e, Expr::new(node, ty, if is_synthesized { Pos::default() } else { e.at }))?;
         (self.at, self.depth) = (outer, self.depth - 1);
         Ok(expanded)
     }
@@ -287,7 +288,22 @@ impl<'a> Lowering<'a> {
     }
 
     fn field(&mut self, of: &'a ir::Expr, name: &str) -> Lowered<Node> {
-        let of = self.boxed(of)?;
+        let (of, mut name) = (self.boxed(of)?, name);
+        if let Some((variant, field)) = reserved::variant_field(name) {
+            if let Some(Sort::Enum(owner, variants)) = self.resolution.sort(&of.ty)
+                && let Some(index) = variants.iter().position(|(name, _)| *name == variant)
+            {
+                let (name, fields) = &variants[index];
+                let wanted = self.member(&fields.iter().map(|(name, _)| *name).collect::<Vec<_>>(), field)?;
+                return Ok(self.builder.at(self.at).variant_field(
+                    *of,
+                    Constructor::Variant { of: owner, index, name },
+                    fields,
+                    wanted.index,
+                ));
+            }
+            name = field;
+        }
         let member = match (&of.ty, name.parse()) {
             (Ty::Tuple(_), Ok(index)) => Member { index, name: name.into() },
             (ty, _) => match self.structure(&ty.to_string()).and_then(|(_, names)| self.member(&names, name)) {

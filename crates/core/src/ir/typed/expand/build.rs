@@ -8,6 +8,8 @@ use crate::typed::{Arm, Bound, Builtin, Constructor, Expr, Lambda, Member, Node,
 #[derive(Default)]
 pub(in crate::ir::typed) struct Builder {
     next_id: u32,
+    /// The variants whose fields are places, with the types of these fields.
+    pub(super) variants: Vec<(Constructor, Vec<(Member, Ty)>)>,
     /// The types whose order an expansion depends on.
     pub(in crate::ir::typed) ordered: Vec<Ty>,
     /// The types that expansions calculate with.
@@ -16,7 +18,7 @@ pub(in crate::ir::typed) struct Builder {
 
 /// One expansion: the statements so far, and the position of the source.
 pub(in crate::ir::typed) struct Site<'b> {
-    builder: &'b mut Builder,
+    pub(super) builder: &'b mut Builder,
     at: Pos,
     statements: Vec<Expr>,
 }
@@ -67,9 +69,9 @@ impl Site<'_> {
         Expr::new(node, ty, self.at)
     }
 
-    /// A new variable, as a pattern and as an expression.
+    /// A new variable, as a pattern and as an expression. Its name begins with `$`, unlike those of the source.
     pub(super) fn fresh(&mut self, name: &str, ty: &Ty) -> (Pattern, Expr) {
-        let variable = self.builder.variable(name);
+        let variable = self.builder.variable(&format!("${name}"));
         (Pattern::Bind(variable.clone()), self.node(Node::Var(variable), ty.clone()))
     }
 
@@ -107,6 +109,8 @@ impl Site<'_> {
         learn(&op.signature().result, result, &mut generics);
         for bound in op.signature().bounds {
             match bound {
+                // Whether the order of a source matters depends on the rest of its chain.
+                Bound::Ordered(_) if matches!(op, Builtin::Source(_)) => {}
                 Bound::Ordered(ty) => self.builder.ordered.push(instance(ty, &generics)),
                 Bound::Number(ty) => self.builder.numbers.push(instance(ty, &generics)),
                 Bound::Lattice(_) | Bound::Storable(_) | Bound::Known(_) | Bound::Same(..) | Bound::Iterable(..) | Bound::Collects(..) => {}

@@ -31,6 +31,14 @@ impl Site<'_> {
         let (map, arg) = (|| operands[0].clone(), || operands[1].clone());
         let changed = match op {
             StdMap::Iter | StdMap::IntoIter => return self.iterate(map()),
+            StdMap::BorrowedKeys => {
+                let keys = self.call(MapOp::Keys, [map()]);
+                return self.iterate(keys);
+            }
+            StdMap::Element => {
+                let value = self.element(map(), arg());
+                return Ok(self.tuple([arg(), value]));
+            }
             StdMap::FirstKeyValue => return self.end(ConsumerOp::Next, map()),
             StdMap::LastKeyValue => return self.end(ConsumerOp::Last, map()),
             StdMap::ContainsKey => {
@@ -112,10 +120,8 @@ impl Site<'_> {
             StdBTreeMap::Clear => self.of_map(StdMap::Clear, &operands),
             StdBTreeMap::Retain => self.of_map(StdMap::Retain, &operands),
             StdBTreeMap::Extend => self.of_map(StdMap::Extend, &operands),
-            StdBTreeMap::Keys | StdBTreeMap::IntoKeys => {
-                let keys = primitive(self, MapOp::Keys);
-                self.iterate(keys)
-            }
+            StdBTreeMap::Keys | StdBTreeMap::IntoKeys | StdBTreeMap::BorrowedKeys => self.of_map(StdMap::BorrowedKeys, &operands),
+            StdBTreeMap::Element => self.of_map(StdMap::Element, &operands),
             StdBTreeMap::Values | StdBTreeMap::IntoValues => {
                 let entries = self.iterate(operands[0].clone())?;
                 Ok(self.column(entries, 1))

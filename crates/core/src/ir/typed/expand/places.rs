@@ -2,7 +2,9 @@
 
 use super::Expanded;
 use super::build::Site;
-use crate::typed::{Builtin, Expr, MapOp, Node, PanicOp, Ty, VecOp};
+use crate::Sort;
+use crate::ir::Pos;
+use crate::typed::{Arm, Builtin, Constructor, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp};
 
 /// The last step of a place.
 enum Step<'e> {
@@ -13,12 +15,20 @@ enum Step<'e> {
     Entry(&'e Expr, &'e Expr),
     /// An option that is `Some`.
     Inside(&'e Expr),
+    /// An enum that has this variant, and a field of the variant.
+    Variant(&'e Expr, Constructor, &'e Member),
 }
 
 impl<'e> Step<'e> {
     fn of(place: &'e Expr) -> Option<Self> {
         Some(match &place.node {
             Node::Field(of, _) => Step::Field(of),
+            Node::Match(of, arms) => match &arms.first()?.pat {
+                Pattern::Construct(variant @ Constructor::Variant { .. }, fields) if place.at == Pos::default() => {
+                    Step::Variant(of, *variant, &fields.first()?.0)
+                }
+                _ => return None,
+            },
             _ if let Some([sequence, index]) = place.call_of(VecOp::At) => Step::Element(sequence, index),
             _ => match place.call_of(PanicOp::Unwrap)? {
                 [found] if let Some([map, key]) = found.call_of(MapOp::Get) => Step::Entry(map, key),
@@ -28,7 +38,7 @@ impl<'e> Step<'e> {
     }
 
     fn base(&self) -> &'e Expr {
-        let (Step::Field(base) | Step::Element(base, _) | Step::Entry(base, _) | Step::Inside(base)) = self;
+        let (Step::Field(base) | Step::Element(base, _) | Step::Entry(base, _) | Step::Inside(base) | Step::Variant(base, ..)) = self;
         base
     }
 }
@@ -54,6 +64,30 @@ pub(super) fn overlaps(a: &Expr, b: &Expr) -> bool {
 }
 
 impl Site<'_> {
+    /// The field number `index` of `of`, which has this variant with these fields.
+    pub(in crate::ir::typed) fn variant_field(&mut self, of: Expr, variant: Constructor, fields: &[(&str, Sort)], index: usize) -> Node {
+        let field = |(index, (name, sort)): (usize, &(&str, Sort))| (Member { index, name: name.to_string() }, Ty::of(sort));
+        let fields: Vec<(Member, Ty)> = fields.iter().enumerate().map(field).collect();
+        let (member, (pattern, value)) = (fields[index].0.clone(), self.fresh(&fields[index].0.name, &fields[index].1));
+        self.builder.variants.push((variant, fields));
+        self.of_variant(of, Pattern::Construct(variant, vec![(member, pattern)]), value)
+    }
+
+    /// `match of { pat => body, _ => unreachable!() }`
+    fn of_variant(&mut self, of: Expr, pat: Pattern, body: Expr) -> Node {
+        let other = Arm { pat: Pattern::Wild, guard: None, body: self.call_as(PanicOp::Reached, vec![], body.ty.clone()) };
+        Node::Match(Box::new(of), vec![Arm { pat, guard: None, body }, other])
+    }
+
+    /// `of[key]`
+    pub(super) fn element(&mut self, of: Expr, key: Expr) -> Expr {
+        if of.ty.as_sequence().is_some() {
+            return self.call(VecOp::At, [of, key]);
+        }
+        let found = self.call(MapOp::Get, [self.contents(of), key]);
+        self.call(PanicOp::Unwrap, [found])
+    }
+
     /// The place, with its indices and keys evaluated now.
     pub(super) fn stable(&mut self, place: Expr) -> Expanded {
         if is_plain(&place) {
@@ -63,6 +97,7 @@ impl Site<'_> {
         let base = self.stable(step.base().clone())?;
         Ok(match (step, &place.node) {
             (Step::Field(_), Node::Field(_, member)) => self.node(Node::Field(Box::new(base), member.clone()), place.ty.clone()),
+            (Step::Variant(..), Node::Match(_, arms)) => Expr::new(Node::Match(Box::new(base), arms.clone()), place.ty.clone(), place.at),
             (Step::Element(_, index), _) => {
                 let index = self.bind(index.clone());
                 self.call(VecOp::At, [base, index])
@@ -72,7 +107,7 @@ impl Site<'_> {
                 let found = self.call(MapOp::Get, [base, key]);
                 self.call(PanicOp::Unwrap, [found])
             }
-            (Step::Field(_) | Step::Inside(_), _) => self.call(PanicOp::Unwrap, [base]),
+            (Step::Field(_) | Step::Inside(_) | Step::Variant(..), _) => self.call(PanicOp::Unwrap, [base]),
         })
     }
 
@@ -92,6 +127,18 @@ impl Site<'_> {
             (Step::Element(_, index), _) => {
                 let changed = self.call(VecOp::With, [base.clone(), index.clone(), value]);
                 self.assign(base, changed)
+            }
+            (Step::Variant(_, variant, changed), _) => {
+                let known = self.builder.variants.iter().find(|(known, _)| *known == variant);
+                let (mut patterns, mut fields) = (vec![], vec![]);
+                for (member, ty) in known.map(|(_, fields)| fields.clone()).unwrap_or_default() {
+                    let (pattern, old) = self.fresh(&member.name, &ty);
+                    fields.push((member.clone(), if member == *changed { value.clone() } else { old }));
+                    patterns.push((member, pattern));
+                }
+                let rebuilt = self.node(Node::Construct(variant, fields, None), base.ty.clone());
+                let node = self.of_variant(base.clone(), Pattern::Construct(variant, patterns), rebuilt);
+                self.assign(base.clone(), Expr::new(node, base.ty, Pos::default()))
             }
             // Reading the place panics if it does not exist.
             (Step::Entry(_, key), _) => {

@@ -32,6 +32,8 @@ impl Site<'_> {
             }
             StdVec::ToVec | StdVec::AsSlice => v(),
             StdVec::Iter | StdVec::IntoIter => self.iterate(v())?,
+            StdVec::Keys => self.call(SourceOp::Range, [zero, len]),
+            StdVec::Element => self.element(v(), arg(1)),
             StdVec::Windows => self.windows(v(), arg(1)),
             StdVec::SplitAt => {
                 let halves = [self.prefix(v(), arg(1)), self.suffix(v(), arg(1))];
