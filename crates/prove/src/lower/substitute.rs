@@ -153,7 +153,7 @@ pub(super) fn member(terms: &mut Terms, element: Term, set: Term) -> Term {
     }
 }
 
-fn rebuilt(terms: &mut Terms, node: &TermNode, children: &[Term]) -> Term {
+pub(super) fn rebuilt(terms: &mut Terms, node: &TermNode, children: &[Term]) -> Term {
     match *node {
         TermNode::App(fun, _) => {
             let sorts = terms.symbol(fun).arguments.clone();
