@@ -1,8 +1,8 @@
 //! Proof obligations besides the specification: every operation is defined, and `ready` enforces the predicates that safety relies on.
 //!
 //! Well-definedness: on every path of `init`, `halted`, `coordinator`, `send`, `update`, `ready` and of the specification, `a - b` has
-//! `b ≤ a`, no result overflows, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
-//! known where the function is evaluated: a constraint on parameters must be defined for all parameters, a property where the invariants
+//! `b ≤ a`, no result overflows, no panic is reached, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be
+//! assumed that is not known where the function is evaluated: a constraint on parameters must be defined for all parameters, a property where the invariants
 //! hold. What is taken from a mailbox is an option and needs no condition; that no count passes 2^64 is an assumption.
 //!
 //! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks on what it heard, each `#[safety]`
@@ -146,7 +146,11 @@ impl<'a> Assembly<'a> {
     fn owe(&mut self, subject: Subject, of: &str, function: &str, draft: &Draft, obligation: &Obligation) {
         let at: Pos = obligation.at;
         let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
-        self.prove(subject, &name, ConditionKind::Defined, draft, Ok(obligation.formula), function);
+        let mut draft = draft.clone();
+        if !obligation.exact {
+            draft.misses("the early end of an iterator");
+        }
+        self.prove(subject, &name, ConditionKind::Defined, &draft, Ok(obligation.formula), function);
     }
 
     /// `ready` enforces the safety predicates, or they are assumed.

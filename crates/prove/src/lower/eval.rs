@@ -4,20 +4,21 @@
 //! assignments are merged. `path` holds the conditions under which control reaches the expression. `known` also holds the premises of
 //! enclosing `implies`, and simplifies formulas.
 //!
-//! Code that runs conditionally or repeatedly without being a branch (a closure, a guard, the right operand of `&&` or `||`) may assign only
-//! to its own variables: see [`Eval::read_only`].
+//! The assignments of a guard, and of the right operand of `&&` or `||`, are merged like those of a branch: see [`Eval::conditionally`]. A
+//! closure may assign only to its own variables: see [`Eval::read_only`]. A branch that ends in a panic contributes nothing to the result.
 //!
 //! Worked example: in `if let Some(v) = mailbox.from(c) { p.x = v.clone(); }` the condition is `c ∈ HO(i) ∧ has_vote(c)`, the pattern
 //! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
 use super::bounds::{Usage, check_value};
+use super::panics::always_panics;
 use super::simplify::under;
 pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
 use super::world::{Lowered, Place, Trouble, World};
 use crate::term::{Term, TermNode, Terms, Var};
 use heardof_core::ir::{Op, Pos};
-use heardof_core::typed::{Arm, Expr, Function, Lambda, Node, Variable};
+use heardof_core::typed::{Arm, Effects, Expr, Function, Lambda, Node, Variable};
 
 /// The evaluating process and its round: what `ctx` stands for.
 #[derive(Clone, Copy, Debug)]
@@ -79,6 +80,8 @@ pub(super) struct Eval<'w, 'a> {
     read_only: usize,
     /// Whether what is evaluated has to be defined, or is evaluated for its value only.
     owes: bool,
+    /// How much of `scope` and of `path` obligations leave out: see [`Eval::deferring`].
+    deferred: (usize, usize),
     /// How many side conditions and branches were skipped. Each skipped branch may contain side conditions.
     pub(super) skipped: usize,
     pub(super) obligations: Vec<Obligation>,
@@ -101,8 +104,8 @@ pub(super) fn closure(argument: &Expr) -> Lowered<&Lambda> {
 impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn new(world: &'w mut World<'a>) -> Self {
         let (systems, heard) = ([None; 2], [None; 2]);
-        let (scope, known, path, vars, obligations, usage) = Default::default();
-        Eval { world, me: None, systems, heard, scope, known, path, vars, read_only: 0, owes: true, skipped: 0, obligations, usage }
+        let (scope, known, path, vars, read_only, deferred, obligations, usage) = Default::default();
+        Eval { world, me: None, systems, heard, scope, known, path, vars, read_only, owes: true, deferred, skipped: 0, obligations, usage }
     }
     pub(super) fn terms(&mut self) -> &mut Terms {
         &mut self.world.terms
@@ -128,11 +131,15 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
     /// The formula of `e`, simplified by `premise`. Control reaches `e` whether the premise holds or not.
     pub(super) fn formula_supposing(&mut self, premise: Term, e: &'a Expr) -> Lowered<Term> {
+        // The values of assignments outlive the premise.
+        if e.effects().contains(Effects::ASSIGNS) {
+            return self.formula(e);
+        }
         let (mark, skipped) = (Mark(self.known.len(), self.path.len()), self.skipped);
         let owes = std::mem::replace(&mut self.owes, false);
         let parts = self.world.terms.conjuncts(premise);
         self.known.extend(parts);
-        let formula = self.read_only(|eval| eval.formula(e))?;
+        let formula = self.formula(e)?;
         self.release(mark);
         self.owes = owes;
         // Side conditions must hold without the premise, so a second evaluation collects them.
@@ -151,20 +158,34 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
     /// Notes that `side` must hold here.
     pub(super) fn demand(&mut self, what: &'static str, at: Pos, side: Term) {
+        self.owe(Obligation { what, at, formula: side, exact: true });
+    }
+    /// Notes that the formula of `obligation` must hold here.
+    pub(super) fn owe(&mut self, obligation: Obligation) {
         if !self.owes {
             self.skipped += 1;
             return;
         }
-        let side = self.here(side);
-        let (path, scope) = (self.path.clone(), self.scope.clone());
+        let side = self.here(obligation.formula);
+        let (scope, path) = (self.scope[self.deferred.0..].to_vec(), self.path[self.deferred.1..].to_vec());
         let terms = self.terms();
         let premise = terms.and(path);
         let body = terms.implies(premise, side);
         let formula = terms.forall(&scope, body);
-        let obligation = Obligation { what, at, formula, exact: true };
+        let obligation = Obligation { formula, ..obligation };
         if !is_true(&self.world.terms, formula) && !self.obligations.contains(&obligation) {
             self.obligations.push(obligation);
         }
+    }
+
+    /// Returns the obligations of `work` instead of noting them. They are relative to the current scope and path, so that
+    /// [`Eval::owe`] can note them later, once it is known whether Rust evaluates the code.
+    pub(super) fn deferring<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<(T, Vec<Obligation>)> {
+        let deferred = std::mem::replace(&mut self.deferred, (self.scope.len(), self.path.len()));
+        let outer = std::mem::take(&mut self.obligations);
+        let result = work(self)?;
+        self.deferred = deferred;
+        Ok((result, std::mem::replace(&mut self.obligations, outer)))
     }
 
     // Variables.
@@ -177,8 +198,30 @@ impl<'w, 'a> Eval<'w, 'a> {
         let slot = self.vars.iter().rposition(|(id, _)| *id == variable.id);
         slot.map_or_else(|| trouble(at, format!("`{}` is not bound", variable.name)), Ok)
     }
-    /// Evaluates code that Rust does not run exactly once. An assignment to a variable that is in scope now is an error there, because
-    /// it would take effect unconditionally.
+    /// The value of a variable, if it is in scope.
+    pub(super) fn value_of(&self, variable: &Variable) -> Option<&Value> {
+        self.vars.iter().rfind(|(id, _)| *id == variable.id).map(|(_, value)| value)
+    }
+    /// Evaluates code whose variables end with it.
+    pub(super) fn scoped<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+        let scope = self.vars.len();
+        let result = work(self);
+        self.vars.truncate(scope);
+        result
+    }
+    /// Evaluates code that Rust runs only if `c` holds. Its assignments take effect only then; the variables that it binds stay.
+    pub(super) fn conditionally<T>(&mut self, at: Pos, c: Term, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+        let before = self.vars.clone();
+        let result = work(self)?;
+        for (k, (_, old)) in before.into_iter().enumerate() {
+            if self.vars[k].1 != old {
+                self.vars[k].1 = self.merged(at, c, self.vars[k].1.clone(), old)?;
+                check_value(&self.world.terms, at, &self.vars[k].1)?;
+            }
+        }
+        Ok(result)
+    }
+    /// Evaluates a closure. An assignment to a variable that is in scope now is an error there, because it would take effect exactly once.
     pub(super) fn read_only<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
         let outer = std::mem::replace(&mut self.read_only, self.vars.len());
         let result = work(self);
@@ -192,10 +235,14 @@ impl<'w, 'a> Eval<'w, 'a> {
             return self.assign(of, whole);
         }
         let Some(variable) = place.variable() else { return trouble(place.at, "cannot assign to this expression") };
-        let slot = self.slot(place.at, variable)?;
+        self.overwrite(place.at, variable, value)
+    }
+    pub(super) fn overwrite(&mut self, at: Pos, variable: &Variable, value: Value) -> Lowered<()> {
+        let slot = self.slot(at, variable)?;
         if slot < self.read_only {
-            return trouble(place.at, format!("an assignment to `{}` inside a condition or a closure is unsupported", variable.name));
+            return trouble(at, format!("an assignment to `{}` inside a closure is unsupported", variable.name));
         }
+        check_value(&self.world.terms, at, &value)?;
         self.vars[slot].1 = value;
         Ok(())
     }
@@ -224,12 +271,22 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok((result?, inner.into_iter().take(function.params.len()).map(|(_, v)| v).collect()))
     }
     pub(super) fn apply(&mut self, at: Pos, lambda: &'a Lambda, arguments: Vec<Value>) -> Lowered<Value> {
+        self.within_closure(at, lambda, arguments, |eval| eval.eval(&lambda.body))
+    }
+    /// Evaluates the body of a closure with `work`.
+    pub(super) fn within_closure<T>(
+        &mut self,
+        at: Pos,
+        lambda: &'a Lambda,
+        arguments: Vec<Value>,
+        work: impl FnOnce(&mut Self) -> Lowered<T>,
+    ) -> Lowered<T> {
         let scope = self.vars.len();
         let result = self.read_only(|eval| {
             for ((pattern, _), argument) in lambda.params.iter().zip(arguments) {
                 eval.bind_irrefutable(at, pattern, argument)?;
             }
-            eval.eval(&lambda.body)
+            work(eval)
         });
         self.vars.truncate(scope);
         result
@@ -244,12 +301,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// Quantifies a closure over the values of `variables` that satisfy `among`.
     pub(super) fn quantify(&mut self, at: Pos, quantifier: Quantifier, variables: &[Var], among: Term, test: &'a Lambda) -> Lowered<Value> {
         let arguments = variables.iter().map(|variable| Value::Scalar(self.terms().var(*variable))).collect();
-        let depth = self.scope.len();
-        self.scope.extend(variables);
-        let mark = self.assume(among);
-        let holds = self.test(at, test, arguments)?;
-        self.release(mark);
-        self.scope.truncate(depth);
+        let holds = self.about_member(variables, among, |eval| eval.test(at, test, arguments))?;
         Ok(quantifier.of(self.terms(), variables, among, holds))
     }
     /// A closure's result as a formula.
@@ -282,9 +334,18 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.fit(at, merged)
     }
 
+    /// Evaluates a part that counts as one more level of nesting.
+    pub(super) fn nested<T>(&mut self, at: Pos, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<T> {
+        self.usage.enter(at)?;
+        let result = work(self);
+        self.usage.leave();
+        result
+    }
+
     pub(super) fn eval(&mut self, e: &'a Expr) -> Lowered<Value> {
         self.usage.enter(e.at)?;
         let result = self.eval_node(e).and_then(|value| check_value(&self.world.terms, e.at, &value).map(|()| value));
+        let result = result.map(|value| if let Value::Scalar(t) = value { Value::Scalar(self.typed(&e.ty, t)) } else { value });
         self.usage.leave();
         // The nearest known place.
         result.map_err(|trouble| if trouble.at == Pos::default() { Trouble { at: e.at, ..trouble } } else { trouble })
@@ -318,10 +379,10 @@ impl<'w, 'a> Eval<'w, 'a> {
             Node::Lambda(_) => return trouble(e.at, "expected a value, found a closure"),
             Node::Construct(constructor, fields, base) => self.construct(e, *constructor, fields, base.as_deref())?,
             Node::Tuple(items) => Value::Tuple(self.eval_all(items)?),
-            Node::If(c, a, b) => self.choice(e.at, c, a, b)?,
+            Node::If(c, a, b) => self.choice(e.at, c, a, b)?.unwrap_or_else(|| self.undefined(e)),
             Node::Match(of, arms) => {
                 let of = self.eval(of)?;
-                self.arms(e.at, of, arms)?
+                self.arms(e.at, of, arms)?.unwrap_or_else(|| self.undefined(e))
             }
             Node::Block(items) => {
                 let scope = self.vars.len();
@@ -358,12 +419,12 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// A condition, with what it assumes and binds left in place for what it guards.
-    fn condition(&mut self, e: &'a Expr) -> Lowered<Term> {
+    pub(super) fn condition(&mut self, e: &'a Expr) -> Lowered<Term> {
         match &e.node {
             Node::Op(Op::And, a, b) => {
                 self.usage.enter(e.at)?;
                 let a = self.condition(a)?;
-                let b = self.read_only(|eval| eval.condition(b))?;
+                let b = self.further_condition(a, b)?;
                 self.usage.leave();
                 Ok(self.terms().and([a, b]))
             }
@@ -382,10 +443,29 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
     }
 
-    fn choice(&mut self, at: Pos, c: &'a Expr, a: &'a Expr, b: &'a Expr) -> Lowered<Value> {
+    /// A condition that Rust evaluates only if `earlier` holds.
+    fn further_condition(&mut self, earlier: Term, e: &'a Expr) -> Lowered<Term> {
+        // The variables of a pattern that cannot match may have no values.
+        if self.world.terms.node(earlier) == &TermNode::Bool(false) {
+            self.skipped += 1;
+            return Ok(earlier);
+        }
+        if !e.effects().contains(Effects::ASSIGNS) {
+            return self.condition(e);
+        }
+        self.conditionally(e.at, earlier, |eval| eval.condition(e))
+    }
+
+    /// The value of a branch; `None` if it ends in a panic.
+    fn branch(&mut self, e: &'a Expr) -> Lowered<Option<Value>> {
+        let value = self.eval(e)?;
+        Ok((!always_panics(e)).then_some(value))
+    }
+
+    fn choice(&mut self, at: Pos, c: &'a Expr, a: &'a Expr, b: &'a Expr) -> Lowered<Option<Value>> {
         let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
         let c = self.condition(c)?;
-        self.branches(at, c, (scope, mark), &mut |eval| eval.eval(a), &mut |eval| eval.eval(b))
+        self.branches(at, c, (scope, mark), &mut |eval| eval.branch(a), &mut |eval| eval.branch(b))
     }
 
     /// Both branches of a choice, merged. `within` is what was in scope, and assumed, before the condition.
@@ -394,17 +474,17 @@ impl<'w, 'a> Eval<'w, 'a> {
         at: Pos,
         c: Term,
         within: (usize, Mark),
-        a: &mut dyn FnMut(&mut Self) -> Lowered<Value>,
-        b: &mut dyn FnMut(&mut Self) -> Lowered<Value>,
-    ) -> Lowered<Value> {
+        a: &mut dyn FnMut(&mut Self) -> Lowered<Option<Value>>,
+        b: &mut dyn FnMut(&mut Self) -> Lowered<Option<Value>>,
+    ) -> Lowered<Option<Value>> {
         let (scope, mark) = within;
         let before = self.vars[..scope].to_vec();
         self.skipped += usize::from(matches!(self.world.terms.node(c), TermNode::Bool(_)));
-        let value_a = if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { Some(a(self)?) };
+        let value_a = if self.world.terms.node(c) == &TermNode::Bool(false) { None } else { a(self)? };
         self.vars.truncate(scope);
         self.release(mark);
         if is_true(&self.world.terms, c) {
-            return value_a.map_or_else(|| trouble(at, "no branch is taken"), Ok);
+            return Ok(value_a);
         }
         let after_a = std::mem::replace(&mut self.vars, before);
         let not_c = self.terms().not(c);
@@ -413,24 +493,28 @@ impl<'w, 'a> Eval<'w, 'a> {
         self.vars.truncate(scope);
         self.release(mark);
         let Some(value_a) = value_a else { return Ok(value_b) };
+        let Some(value_b) = value_b else {
+            self.vars = after_a;
+            return Ok(Some(value_a));
+        };
         for (k, (_, value)) in after_a.into_iter().enumerate() {
             if self.vars[k].1 != value {
                 self.vars[k].1 = self.merged(at, c, value, self.vars[k].1.clone())?;
                 check_value(&self.world.terms, at, &self.vars[k].1)?;
             }
         }
-        self.merged(at, c, value_a, value_b)
+        self.merged(at, c, value_a, value_b).map(Some)
     }
 
     /// The arms in order; rustc has checked that one of them fits, which is demanded again where it does not show.
-    fn arms(&mut self, at: Pos, of: Value, arms: &'a [Arm]) -> Lowered<Value> {
+    fn arms(&mut self, at: Pos, of: Value, arms: &'a [Arm]) -> Lowered<Option<Value>> {
         let Some((arm, rest)) = arms.split_first() else { return trouble(at, "a match without arms") };
         let (scope, mark) = (self.vars.len(), Mark(self.known.len(), self.path.len()));
         let fits = self.bind(at, &arm.pat, of.clone())?;
         let mut c = self.here(fits);
         self.assume(c);
         if let Some(guard) = &arm.guard {
-            let guard = self.read_only(|eval| eval.condition(guard))?;
+            let guard = self.further_condition(c, guard)?;
             c = self.terms().and([c, guard]);
         }
         if rest.is_empty() {
@@ -439,13 +523,13 @@ impl<'w, 'a> Eval<'w, 'a> {
                 self.demand("match", at, c);
             }
             self.assume(c);
-            let value = self.eval(&arm.body)?;
+            let value = if self.world.terms.node(fits) == &TermNode::Bool(false) { None } else { self.branch(&arm.body)? };
             self.vars.truncate(scope);
             self.release(mark);
             return Ok(value);
         }
         self.usage.enter(at)?;
-        let value = self.branches(at, c, (scope, mark), &mut |eval| eval.eval(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest));
+        let value = self.branches(at, c, (scope, mark), &mut |eval| eval.branch(&arm.body), &mut |eval| eval.arms(at, of.clone(), rest));
         self.usage.leave();
         value
     }

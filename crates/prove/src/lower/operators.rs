@@ -15,7 +15,10 @@ impl<'a> Eval<'_, 'a> {
         match op {
             Op::And => self.closed_condition(e),
             Op::Or => self.disjunction(a, b),
-            Op::Add => self.sum(at, a, b),
+            Op::Add => {
+                let (a, b) = (self.number(a)?, self.number(b)?);
+                self.added(e, a, b)
+            }
             Op::Sub => self.difference(at, a, b),
             Op::Mul => self.product(at, a, b),
             Op::Div => self.division(at, op, a, b).map(|division| division.quotient),
@@ -33,7 +36,7 @@ impl<'a> Eval<'_, 'a> {
         let a = self.formula(a)?;
         let not_a = self.terms().not(a);
         let mark = self.assume(not_a);
-        let b = self.read_only(|eval| eval.formula(b))?;
+        let b = self.conditionally(b.at, not_a, |eval| eval.formula(b))?;
         self.release(mark);
         Ok(self.terms().or([a, b]))
     }

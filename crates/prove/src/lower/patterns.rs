@@ -17,7 +17,7 @@ impl Eval<'_, '_> {
         Ok(())
     }
 
-    /// The condition under which a pattern matches. Its variables are bound in any case.
+    /// The condition under which a pattern matches. Its variables are bound unless that is the literal `false`.
     pub(super) fn bind(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<Term> {
         Ok(match pattern {
             Pattern::Wild => self.terms().bool(true),
@@ -30,7 +30,7 @@ impl Eval<'_, '_> {
                 self.bind(at, inner, value)?
             }
             Pattern::Or(_) if !pattern.variables().is_empty() => {
-                return trouble(at, "variables in the alternatives of a pattern are unsupported");
+                return trouble(at, "variables in the alternatives of a pattern are unsupported; write one arm for each alternative");
             }
             Pattern::Or(alternatives) => {
                 let cases = alternatives.iter().map(|case| self.bind(at, case, value.clone())).collect::<Lowered<Vec<_>>>()?;
@@ -71,11 +71,10 @@ impl Eval<'_, '_> {
                 let (some, content) = self.option_parts(at, value)?;
                 conditions.push(some);
                 for (_, pattern) in fields {
-                    match &content {
-                        Some(content) => conditions.push(self.bind(at, pattern, content.clone())?),
-                        // The literal `None` has no content. The pattern does not match, so its variables need no values.
-                        None => pattern.variables().into_iter().for_each(|variable| self.declare(variable, Value::Unit)),
-                    }
+                    conditions.push(match &content {
+                        Some(content) => self.bind(at, pattern, content.clone())?,
+                        None => self.terms().bool(false),
+                    });
                 }
             }
             Constructor::Struct(_) => {
@@ -83,15 +82,16 @@ impl Eval<'_, '_> {
                     conditions.push(self.bind_field(at, pattern, value, member.index)?);
                 }
             }
-            Constructor::Variant { of, index, name } => {
+            Constructor::Variant { of, index, .. } => {
                 let Value::Enum(_, tag, variants) = value else { return trouble(at, format!("expected `{of}`, found {value:?}")) };
                 let number = self.terms().int(index as i64);
                 conditions.push(self.terms().eq(*tag, number));
                 for (member, pattern) in fields {
-                    let Some(field) = variants[index].as_ref().and_then(|known| known.get(member.index)) else {
-                        return trouble(at, format!("the field `{}` of `{of}::{name}` is not known here", member.name));
-                    };
-                    conditions.push(self.bind(at, pattern, field.clone())?);
+                    conditions.push(match variants[index].as_ref().and_then(|known| known.get(member.index)) {
+                        Some(field) => self.bind(at, pattern, field.clone())?,
+                        // No path constructs this variant.
+                        None => self.terms().bool(false),
+                    });
                 }
             }
             Constructor::GoAhead

@@ -8,6 +8,7 @@
 //! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a counterexample
 //! can be shifted into the program's range ([`crate::finite::from_zero`]).
 
+use super::bits::ends;
 use super::eval::{Eval, trouble};
 use super::symbols::Symbols;
 use super::value::Value;
@@ -16,8 +17,9 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
+use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Op, Pos};
-use heardof_core::typed::{Expr, IntegerOp, Node, Typed};
+use heardof_core::typed::{Builtin, ConsumerOp, Expr, IntegerOp, Node, SourceOp, Typed};
 use std::collections::BTreeMap;
 
 /// The largest number in formulas. Later passes add a few of these and must stay far below 2^63.
@@ -39,14 +41,25 @@ fn largest(terms: &Terms, t: Term, known: &mut BTreeMap<Term, u64>) -> u64 {
     found
 }
 
+/// The number that a term is, if it is a literal. Signed literals contain the symbol `zero`.
+pub(super) fn literal(terms: &Terms, zero: Option<Fun>, t: Term) -> Option<i64> {
+    match terms.node(t) {
+        TermNode::Int(k) => Some(*k),
+        TermNode::App(fun, _) if zero == Some(*fun) => Some(0),
+        TermNode::Add(parts) => parts.iter().try_fold(0, |sum: i64, part| sum.checked_add(literal(terms, zero, *part)?)),
+        TermNode::Mul(factor, inner) => factor.checked_mul(literal(terms, zero, *inner)?),
+        _ => None,
+    }
+}
+
 /// The least and the largest number of a word, where they matter; a term has no number of 64 bits.
-fn bounds(word: &Data) -> [Option<i64>; 2] {
+pub(super) fn bounds(word: &Data) -> [Option<i64>; 2] {
     let Some(range) = word.range() else { return [None, None] };
     let narrow = |end: &i128| i64::try_from(*end).ok().filter(|end| end.unsigned_abs() <= u64::from(u32::MAX));
     [narrow(range.start()), narrow(range.end())]
 }
 
-fn is_signed(word: &Data) -> bool {
+pub(super) fn is_signed(word: &Data) -> bool {
     word.range().is_some_and(|range| *range.start() < 0)
 }
 
@@ -58,7 +71,17 @@ pub(super) fn matter(typed: &Typed) -> bool {
     let ends = |sort: &Data| is_word(sort) && sort.range().is_some_and(|range| Some(range) != Data::Nat.range());
     let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
     let mut sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|round| &round.message));
-    typed.numbers.iter().any(is_word) || sorts.any(|sort| sort.any(&ends))
+    let calculates = |e: &Expr| match &e.node {
+        Node::Builtin(Builtin::Word(_) | Builtin::Source(SourceOp::Range | SourceOp::RangeInclusive), operands) => {
+            operands.iter().chain([e]).any(|e| typed.sort(&e.ty).is_some_and(|sort| is_word(&sort)))
+        }
+        Node::Builtin(Builtin::Consumer(ConsumerOp::Sum), _)
+        | Node::Nat(_)
+        | Node::Op(Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) => typed.sort(&e.ty).is_some_and(|sort| is_word(&sort)),
+        _ => false,
+    };
+    let mut bodies = typed.all_functions().filter_map(|function| function.body.as_ref().ok());
+    bodies.any(|body| body.any(&calculates)) || typed.numbers.iter().any(is_word) || sorts.any(|sort| sort.any(&ends))
 }
 
 /// A number of a word, the symbol that it comes from, and what holds where there is one.
@@ -115,7 +138,7 @@ fn numbers(terms: &mut Terms, symbols: &Symbols, data: &Data, arguments: &[Term]
 }
 
 /// That a number is not beyond the ends that are given.
-fn within(terms: &mut Terms, value: Term, ends: [Option<i64>; 2]) -> Term {
+pub(super) fn within(terms: &mut Terms, value: Term, ends: [Option<i64>; 2]) -> Term {
     let [least, most] = ends.map(|end| end.map(|end| terms.int(end)));
     let above = least.map(|least| terms.le(least, value));
     let below = most.map(|most| terms.le(value, most));
@@ -178,7 +201,10 @@ impl<'a> Eval<'_, 'a> {
         let word = self.word(&args[0])?;
         let (a, b) = self.operands(at, Op::Sub, &args[0], &args[1])?;
         Ok(Value::Scalar(match op {
-            IntegerOp::SaturatingSub if is_signed(&word) => self.saturated(at, &word, a, b)?,
+            IntegerOp::SaturatingSub if is_signed(&word) => {
+                let difference = self.terms().minus(a, b);
+                self.clamped(difference, ends(at, "`saturating_sub`", &word)?)
+            }
             IntegerOp::SaturatingSub | IntegerOp::AbsDiff => {
                 let terms = self.terms();
                 let (fits, down, up, zero) = (terms.le(b, a), terms.minus(a, b), terms.minus(b, a), terms.int(0));
@@ -188,7 +214,7 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// The integer type of an expression.
-    fn word(&self, e: &Expr) -> Lowered<Data> {
+    pub(super) fn word(&self, e: &Expr) -> Lowered<Data> {
         match self.world.algorithm.sort(&e.ty) {
             Some(word @ (Data::Nat | Data::Word(_))) => Ok(word),
             _ => trouble(e.at, format!("arithmetic on `{}` is unsupported", e.ty)),
@@ -218,24 +244,46 @@ impl<'a> Eval<'_, 'a> {
         }
     }
     /// The number that a term is, if it is a literal of an unsigned or a signed type.
-    fn constant(&self, t: Term) -> Option<i64> {
-        match self.world.terms.node(t) {
-            TermNode::Int(k) => Some(*k),
-            TermNode::App(fun, _) if self.world.rotations.get(&Helper::Zero) == Some(fun) => Some(0),
-            TermNode::Add(parts) => parts.iter().try_fold(0, |sum: i64, part| sum.checked_add(self.constant(*part)?)),
-            _ => None,
+    pub(super) fn literal(&self, t: Term) -> Option<i64> {
+        literal(&self.world.terms, self.zero_symbol(), t)
+    }
+    pub(super) fn zero_symbol(&self) -> Option<Fun> {
+        self.world.rotations.get(&Helper::Zero).copied()
+    }
+    /// The number `t` as a value of type `ty`, or of an option of it. A signed one must not have the sort of counts, whose options are
+    /// numbers that are negative for `None`.
+    pub(super) fn typed(&mut self, ty: &Ty, t: Term) -> Term {
+        let word = if let Ty::Option(content) = ty { content } else { ty };
+        if self.world.terms.sort(t) == Sort::Value || !matches!(word, Ty::Word(name) if is_signed(&Data::Word(name))) {
+            return t;
         }
+        let zero = self.world.zero();
+        self.terms().add([zero, t])
     }
 
     /// The values of two operands, unless the result would contain too large a number.
     fn operands(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<(Term, Term)> {
         let (a, b) = (self.number(a)?, self.number(b)?);
+        self.check_size(at, op, a, b).map(|()| (a, b))
+    }
+    fn check_size(&self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<()> {
         let [x, y] = [a, b].map(|t| largest(&self.world.terms, t, &mut BTreeMap::new()));
         let result = if op == Op::Mul { x.saturating_mul(y) } else { x.saturating_add(y) };
-        if result <= LARGEST_NUMBER { Ok((a, b)) } else { trouble(at, format!("`{}` makes too large a number", op.symbol())) }
+        if result <= LARGEST_NUMBER { Ok(()) } else { trouble(at, format!("`{}` makes too large a number", op.symbol())) }
+    }
+    /// The sum, difference or product of two integers, whatever their type.
+    pub(super) fn exactly(&mut self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<Term> {
+        self.check_size(at, op, a, b)?;
+        Ok(match (op, self.literal(a), self.literal(b)) {
+            (Op::Add, ..) => self.terms().add([a, b]),
+            (Op::Sub, ..) => self.terms().minus(a, b),
+            (_, Some(k), _) => self.terms().times(k, b),
+            (_, _, Some(k)) => self.terms().times(k, a),
+            (_, None, None) => return trouble(at, "a product of two numbers that are not literals is not linear"),
+        })
     }
     /// Demands that a result does not overflow. That an unsigned result is not negative is a separate condition of subtraction.
-    fn demand_in_range(&mut self, what: &'static str, at: Pos, word: &Data, result: Term) {
+    pub(super) fn demand_in_range(&mut self, what: &'static str, at: Pos, word: &Data, result: Term) {
         let [least, most] = bounds(word);
         if most.is_some() {
             let inside = within(self.terms(), result, [least.filter(|_| is_signed(word)), most]);
@@ -243,10 +291,10 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    pub(super) fn sum(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
-        let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Add, a, b)?);
-        let sum = self.terms().add([a, b]);
-        self.demand_in_range("add", at, &word, sum);
+    /// `a + b`, which has the type and the position of `e`.
+    pub(super) fn added(&mut self, e: &Expr, a: Term, b: Term) -> Lowered<Term> {
+        let (word, sum) = (self.word(e)?, self.exactly(e.at, Op::Add, a, b)?);
+        self.demand_in_range("add", e.at, &word, sum);
         Ok(sum)
     }
 
@@ -263,12 +311,8 @@ impl<'a> Eval<'_, 'a> {
     }
 
     pub(super) fn product(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
-        let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Mul, a, b)?);
-        let product = match (self.constant(a), self.constant(b)) {
-            (Some(k), _) => self.terms().times(k, b),
-            (_, Some(k)) => self.terms().times(k, a),
-            (None, None) => return trouble(at, "a product of two numbers that are not literals is not linear"),
-        };
+        let (word, a, b) = (self.word(a)?, self.number(a)?, self.number(b)?);
+        let product = self.exactly(at, Op::Mul, a, b)?;
         self.demand_in_range("mul", at, &word, product);
         Ok(product)
     }
@@ -276,7 +320,7 @@ impl<'a> Eval<'_, 'a> {
     /// The parts of `a / b` and `a % b`. The divisor is a positive literal, so both are defined.
     pub(super) fn division(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Division> {
         let (word, (dividend, divisor)) = (self.word(a)?, self.operands(at, op, a, b)?);
-        let Some(k) = self.constant(divisor).filter(|k| *k > 0) else {
+        let Some(k) = self.literal(divisor).filter(|k| *k > 0) else {
             return trouble(at, "division by a number that is not a positive literal is not linear");
         };
         // The divisor may be constant only under a premise.
@@ -295,7 +339,7 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// ⌊a / k⌋ as a function of the variables in `a`.
-    fn floor_quotient(&mut self, a: Term, k: i64) -> Term {
+    pub(super) fn floor_quotient(&mut self, a: Term, k: i64) -> Term {
         let terms = self.terms();
         if let TermNode::Int(a) = *terms.node(a) {
             return terms.int(a.div_euclid(k));
@@ -314,16 +358,5 @@ impl<'a> Eval<'_, 'a> {
         let formula = terms.forall(&variables, body);
         self.world.facts.push(Fact { about, label: Origin::Axiom("division").to_string(), formula });
         quotient
-    }
-
-    /// `a - b` of a signed type, limited to the type's range.
-    fn saturated(&mut self, at: Pos, word: &Data, a: Term, b: Term) -> Lowered<Term> {
-        // Saturation is not an overflow, so the assumption that 64 bits suffice does not exclude it.
-        let [Some(least), Some(most)] = bounds(word) else { return trouble(at, format!("`saturating_sub` of `{word}` is unsupported")) };
-        let terms = self.terms();
-        let (difference, least, most) = (terms.minus(a, b), terms.int(least), terms.int(most));
-        let (too_large, too_small) = (terms.lt(most, difference), terms.lt(difference, least));
-        let at_most = terms.ite(too_large, most, difference);
-        Ok(terms.ite(too_small, least, at_most))
     }
 }

@@ -1,0 +1,285 @@
+//! A small validity test for the laws of loops. It needs no solver, so the conditions of an algorithm do not depend on one.
+//!
+//! It splits cases on the atoms that a formula depends on, and knows that the order of integers is transitive. Every other atom, and every
+//! application of a function, is an unknown that only its form identifies. So "valid" is always right, and "not valid" may be wrong.
+//!
+//! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1` and `b − c ≤ −1` decide `a < c`.
+
+use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use std::collections::BTreeMap;
+
+/// How many terms one test may evaluate.
+const MAX_WORK: u32 = 4_000_000;
+
+/// Whether the formula holds for all values of its symbols and free variables.
+pub(super) fn is_valid(terms: &Terms, formula: Term) -> bool {
+    let mut search = Search { terms, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
+    let mut cases = vec![Case::default()];
+    while let Some(mut case) = cases.pop() {
+        match search.truth(&mut case, formula) {
+            Ok(true) => {}
+            Err(Some(atom)) if search.work < MAX_WORK => cases.extend([true, false].map(|truth| case.with(atom, truth))),
+            Ok(false) | Err(_) => return false,
+        }
+    }
+    true
+}
+
+/// Identifies a [`Form`].
+type Name = usize;
+
+/// A sum of unknowns with their factors, and a constant.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Sum(BTreeMap<Name, i64>, i64);
+
+/// What identifies an unknown.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Form {
+    /// With the choices in its arguments decided.
+    Application(Fun, Vec<Sum>),
+    Sum(Sum),
+    /// A node of a term, with a number for what its children do not tell.
+    Node(&'static str, i64, Vec<Name>),
+}
+
+#[derive(Clone, Copy)]
+enum Atom {
+    Unknown(Name),
+    /// `x − y ≤ c`
+    Bound(Name, Name, i64),
+}
+
+/// A value, or an atom that it depends on. Without an atom, a number is too large.
+type Partial<T> = Result<T, Option<Atom>>;
+
+/// What is assumed. It is consistent as far as this test can tell.
+#[derive(Default)]
+struct Case {
+    truths: BTreeMap<Name, bool>,
+    /// The least known c with `x − y ≤ c`; closed under transitivity.
+    bounds: BTreeMap<(Name, Name), i64>,
+    values: BTreeMap<Term, Partial<Sum>>,
+}
+
+impl Case {
+    fn with(&self, atom: Atom, truth: bool) -> Case {
+        let values = self.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, value)| (*t, value.clone())).collect();
+        let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), values };
+        let (x, y, c) = match atom {
+            Atom::Unknown(name) => {
+                case.truths.insert(name, truth);
+                return case;
+            }
+            Atom::Bound(x, y, c) if truth => (x, y, c),
+            Atom::Bound(x, y, c) => (y, x, !c),
+        };
+        let into = self.bounds.iter().filter(|((_, to), _)| *to == x).map(|((from, _), d)| (*from, *d)).chain([(x, 0)]);
+        for (from, d) in into {
+            let out = self.bounds.iter().filter(|((from, _), _)| *from == y).map(|((_, to), e)| (*to, *e)).chain([(y, 0)]);
+            for (to, bound) in out.filter_map(|(to, e)| Some((to, c.checked_add(d)?.checked_add(e)?))) {
+                case.bounds.entry((from, to)).and_modify(|known| *known = bound.min(*known)).or_insert(bound);
+            }
+        }
+        case
+    }
+
+    fn decide(&self, atom: Atom) -> Partial<bool> {
+        let is_known = |x, y, c| self.bounds.get(&(x, y)).is_some_and(|bound| *bound <= c);
+        match atom {
+            Atom::Unknown(name) => self.truths.get(&name).copied().ok_or(Some(atom)),
+            Atom::Bound(x, y, c) if x == y => Ok(0 <= c),
+            Atom::Bound(x, y, c) if is_known(x, y, c) => Ok(true),
+            // `!c` is −c − 1.
+            Atom::Bound(x, y, c) if is_known(y, x, !c) => Ok(false),
+            Atom::Bound(..) => Err(Some(atom)),
+        }
+    }
+}
+
+impl Sum {
+    fn constant(k: i64) -> Sum {
+        Sum(BTreeMap::new(), k)
+    }
+
+    fn plus(mut self, factor: i64, other: &Sum) -> Partial<Sum> {
+        let added = |own: i64, other: i64| other.checked_mul(factor).and_then(|product| product.checked_add(own)).ok_or(None);
+        for (name, k) in &other.0 {
+            let entry = self.0.entry(*name).or_default();
+            *entry = added(*entry, *k)?;
+        }
+        self.0.retain(|_, k| *k != 0);
+        Ok(Sum(self.0, added(self.1, other.1)?))
+    }
+}
+
+struct Search<'t> {
+    terms: &'t Terms,
+    names: BTreeMap<Form, Name>,
+    /// The names of terms without bound variables.
+    forms: BTreeMap<Term, Name>,
+    work: u32,
+}
+
+impl Search<'_> {
+    fn name(&mut self, form: Form) -> Name {
+        let next = self.names.len();
+        *self.names.entry(form).or_insert(next)
+    }
+
+    fn truth(&mut self, case: &mut Case, formula: Term) -> Partial<bool> {
+        Ok(self.value(case, formula)?.1 == 1)
+    }
+
+    /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only equality is asked.
+    fn value(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+        self.work += 1;
+        if let Some(known) = case.values.get(&t) {
+            return known.clone();
+        }
+        let value = self.compute(case, t);
+        case.values.insert(t, value.clone());
+        value
+    }
+
+    fn compute(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+        let terms = self.terms;
+        let truth = match terms.node(t) {
+            TermNode::Int(k) => return Ok(Sum::constant(*k)),
+            TermNode::Add(parts) => return parts.iter().try_fold(Sum::default(), |sum, part| sum.plus(1, &self.value(case, *part)?)),
+            TermNode::Mul(factor, a) => return Sum::default().plus(*factor, &self.value(case, *a)?),
+            TermNode::Ite(c, a, b) => return self.truth(case, *c).and_then(|c| self.value(case, if c { *a } else { *b })),
+            TermNode::Bool(truth) => *truth,
+            TermNode::Not(a) => !self.truth(case, *a)?,
+            TermNode::And(parts) => !self.any(case, parts, false)?,
+            TermNode::Or(parts) => self.any(case, parts, true)?,
+            TermNode::Le(a, b) => self.at_most(case, *a, *b)?,
+            TermNode::Lt(a, b) => !self.at_most(case, *b, *a)?,
+            TermNode::Eq(a, b) => self.at_most(case, *a, *b)? && self.at_most(case, *b, *a)?,
+            TermNode::App(symbol, arguments) => {
+                let arguments = arguments.iter().map(|argument| self.value(case, *argument)).collect::<Partial<_>>()?;
+                let name = self.name(Form::Application(*symbol, arguments));
+                return self.unknown(case, t, name);
+            }
+            TermNode::Var(_)
+            | TermNode::Member(..)
+            | TermNode::Card(_)
+            | TermNode::Forall(..)
+            | TermNode::Exists(..)
+            | TermNode::Comprehension(..) => {
+                let name = self.form(t, &[]);
+                return self.unknown(case, t, name);
+            }
+        };
+        Ok(Sum::constant(truth.into()))
+    }
+
+    fn unknown(&self, case: &Case, t: Term, name: Name) -> Partial<Sum> {
+        Ok(if self.terms.sort(t) == Sort::Bool {
+            Sum::constant(case.decide(Atom::Unknown(name))?.into())
+        } else {
+            Sum([(name, 1)].into(), 0)
+        })
+    }
+
+    /// Whether one of the formulas has this truth value.
+    fn any(&mut self, case: &mut Case, formulas: &[Term], wanted: bool) -> Partial<bool> {
+        let mut result = Ok(false);
+        for formula in formulas {
+            match self.truth(case, *formula) {
+                Ok(truth) if truth == wanted => return Ok(true),
+                Ok(_) => {}
+                Err(atom) => result = result.and(Err(atom)),
+            }
+        }
+        result
+    }
+
+    fn at_most(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
+        let Sum(summands, constant) = self.value(case, a)?.plus(-1, &self.value(case, b)?)?;
+        let (positive, negative): (BTreeMap<_, _>, _) = summands.into_iter().partition(|(_, factor)| *factor > 0);
+        let negative = Sum::default().plus(-1, &Sum(negative, 0))?;
+        let (x, y) = (self.name(Form::Sum(Sum(positive, 0))), self.name(Form::Sum(negative)));
+        case.decide(Atom::Bound(x, y, constant.checked_neg().ok_or(None)?))
+    }
+
+    /// A name that two terms share only if they are equal up to bound variables and the order of operands.
+    fn form(&mut self, t: Term, bound: &[Var]) -> Name {
+        let terms = self.terms;
+        let is_closed = !terms.free(t).iter().any(|variable| bound.contains(variable));
+        if let Some(name) = self.forms.get(&t).filter(|_| is_closed) {
+            return *name;
+        }
+        let (kind, number, own): (&'static str, i64, &[Var]) = match terms.node(t) {
+            TermNode::Var(variable) => match bound.iter().rposition(|other| other == variable) {
+                Some(level) => ("bound", level as i64, &[]),
+                None => ("free", variable.0.into(), &[]),
+            },
+            TermNode::Bool(truth) => ("truth", (*truth).into(), &[]),
+            TermNode::Int(k) => ("integer", *k, &[]),
+            TermNode::App(symbol, _) => ("apply", symbol.0.into(), &[]),
+            TermNode::Mul(factor, _) => ("*", *factor, &[]),
+            TermNode::Forall(variables, _) => ("forall", 0, variables),
+            TermNode::Exists(variables, _) => ("exists", 0, variables),
+            TermNode::Comprehension(variable, _) => ("set", 0, std::slice::from_ref(variable)),
+            TermNode::Not(_) => ("not", 0, &[]),
+            TermNode::And(_) => ("and", 0, &[]),
+            TermNode::Or(_) => ("or", 0, &[]),
+            TermNode::Add(_) => ("+", 0, &[]),
+            TermNode::Eq(..) => ("=", 0, &[]),
+            TermNode::Le(..) => ("<=", 0, &[]),
+            TermNode::Lt(..) => ("<", 0, &[]),
+            TermNode::Ite(..) => ("if", 0, &[]),
+            TermNode::Member(..) => ("in", 0, &[]),
+            TermNode::Card(_) => ("size", 0, &[]),
+        };
+        let inner = [if is_closed { &[] } else { bound }, own].concat();
+        let mut children: Vec<Name> = terms.children(t).into_iter().map(|child| self.form(child, &inner)).collect();
+        if matches!(kind, "and" | "or" | "+" | "=") {
+            children.sort_unstable();
+        }
+        // Which level a binder has, and whether it ranges over processes, belongs to its form.
+        for (level, variable) in inner.iter().enumerate().skip(inner.len() - own.len()) {
+            let sort = match terms.variable_sort(*variable) {
+                Sort::Process => "process",
+                sort if sort.is_number() => "number",
+                _ => "element",
+            };
+            children.push(self.name(Form::Node(sort, level as i64, vec![])));
+        }
+        let name = self.name(Form::Node(kind, number, children));
+        if is_closed {
+            self.forms.insert(t, name);
+        }
+        name
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::term::Role;
+
+    /// Every implication between three comparisons of three numbers, against all orders of these.
+    #[test]
+    fn comparisons_are_decided_as_by_enumeration() {
+        let mut terms = Terms::new();
+        let numbers = ["a", "b", "c"].map(|name| terms.declare(name, &[], Sort::Int, Role::Given)).map(|symbol| terms.constant(symbol));
+        let mut atoms: Vec<(Term, u64)> = vec![];
+        for (x, y) in [(0, 1), (1, 0), (1, 2), (2, 1), (0, 2), (2, 0)] {
+            let models = |holds: fn(&u32, &u32) -> bool| {
+                (0..27).filter(|m| holds(&(m / 3u32.pow(x) % 3), &(m / 3u32.pow(y) % 3))).map(|m| 1 << m).sum()
+            };
+            let (a, b) = (numbers[x as usize], numbers[y as usize]);
+            atoms.extend([(terms.lt(a, b), models(u32::lt)), (terms.le(a, b), models(u32::le)), (terms.eq(a, b), models(u32::eq))]);
+        }
+        for (first, of_first) in &atoms {
+            for (second, of_second) in &atoms {
+                for (conclusion, of_conclusion) in &atoms {
+                    let premise = terms.and([*first, *second]);
+                    let claim = terms.implies(premise, *conclusion);
+                    assert_eq!(is_valid(&terms, claim), of_first & of_second & !of_conclusion == 0, "{}", terms.show(claim));
+                }
+            }
+        }
+    }
+}
