@@ -63,3 +63,8 @@ impl fmt::Display for CheckError {
 }
 
 impl std::error::Error for CheckError {}
+
+/// Whether the algorithm has failed, and not its evaluation.
+pub(crate) fn is_panic(why: &Stuck) -> bool {
+    !matches!(why, Stuck::Native(_) | Stuck::Sort(_))
+}

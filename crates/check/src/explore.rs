@@ -55,7 +55,7 @@ pub struct Found {
 /// What is violated.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Broken {
-    /// The specification function of this number.
+    /// The specification function of this number is false, or panics.
     Spec(usize),
     /// A step has no result.
     Stuck(Pid, Stuck),
@@ -174,10 +174,10 @@ pub fn explore(
         let (round, depth) = (stepper.round(&row), depths[next]);
         let due = &due[round % stepper.rounds];
         visited |= 1 << (round % stepper.rounds);
-        let fine = judge.all_hold(stepper, due, &row, &firsts).map_err(|(spec, why)| Halt::Spec(spec, why))?;
+        let fine = judge.all_hold(stepper, due, &row, &firsts) == Ok(true);
         for spec in due.specs.iter().filter(|_| !fine) {
             let known = explored.found.iter().any(|f| f.what == Broken::Spec(*spec));
-            if !known && !judge.holds(stepper, *spec, &row, &firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            if !known && !judge.claim_holds(stepper, *spec, (&row, None), &firsts).map_err(|why| Halt::Spec(*spec, why))? {
                 explored.found.push(Found { what: Broken::Spec(*spec), state: next, step_to: None });
             }
         }
@@ -279,7 +279,7 @@ fn expand(
         for spec in steps {
             if found.iter().any(|f| f.what == Broken::Spec(*spec)) {
                 fine = false;
-            } else if !judge.step_holds(stepper, *spec, row, new, firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            } else if !judge.claim_holds(stepper, *spec, (row, Some(new)), firsts).map_err(|why| Halt::Spec(*spec, why))? {
                 fine = false;
                 found.push(Found { what: Broken::Spec(*spec), state: number, step_to: Some(new.to_vec()) });
             }

@@ -58,6 +58,7 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
     let Ok(body) = &function.body else { return vec![] };
     let compile = |vars: &[Variable], e: &Expr| Fragment::new(program, Speaks::State, &function.params, vars, e);
     let footprint = |vars: &[Variable], e: &Expr| Footprint::of(program.typed(), e, vars);
+    let is_partial = |e: &Expr| program.typed().reaches(e, &Expr::is_partial);
     let mut out = vec![];
     for part in inline::conjuncts(&inlined(program.typed(), body)) {
         let local = universal(part).and_then(|(vars, body)| {
@@ -72,10 +73,13 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
                     whole_if_firsts_vary: body.any(&is_other).then(|| compile(&[], part)),
                 })
             };
-            inline::conjuncts(body).into_iter().map(conjunct).collect::<Option<Vec<_>>>()
+            // Tables are asked in any order, and an earlier conjunct may guard an index.
+            let parts = if is_partial(body) { vec![body] } else { inline::conjuncts(body) };
+            parts.into_iter().map(conjunct).collect::<Option<Vec<_>>>()
         });
+        let is_first = out.is_empty();
         out.extend(local.unwrap_or_else(|| {
-            let unless = unless(part).map(|(vars, body)| (compile(&vars, body), footprint(&vars, body)));
+            let unless = unless(part).filter(|(_, body)| is_first || !is_partial(body)).map(|(vars, body)| (compile(&vars, body), footprint(&vars, body)));
             vec![Conjunct {
                 reads: Reads::Whole,
                 body: compile(&[], part),

@@ -121,6 +121,7 @@ pub fn assess_induction(machine: &dyn Machine, options: &Options, monitor: Monit
     if a.rounds.len() > 1 && a.specs.iter().any(|s| matches!(s.kind, SpecKind::Progress { .. })) {
         report.notes.push("stages of progress are checked from reachable states only (see `check` without --induction)".into());
     }
+    report.notes.extend(report.figures.last().and_then(|last| options.lengths_note(a, &facts, last.n, true)));
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| !any_inputs && incomplete.is_none(), Reason::NoInputs);
     let runs_end = incomplete.is_none() && crate::runs_end(machine).is_some();

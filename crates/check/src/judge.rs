@@ -8,6 +8,7 @@
 mod projection;
 mod table;
 
+use crate::error::is_panic;
 use crate::footprint::{Fields, Footprint, Scope};
 use crate::formula::{Conjunct, Reads, anonymous, conjuncts, each_process};
 use crate::options::MAX_N;
@@ -236,10 +237,7 @@ impl<'a> Judge<'a> {
         new: Option<&[u32]>,
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
-        let evaluate = || {
-            let (old, new) = (stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)));
-            stepper.set.machine.holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
-        };
+        let evaluate = || evaluated(stepper, spec, (old, new), firsts);
         let (facts, n) = (stepper.set.facts, stepper.set.n);
         let Footprint { fields: [fields, _], scope } = usable(stepper, self.footprints[spec]);
         let is_projected = fields != Fields::ALL;
@@ -274,6 +272,22 @@ impl<'a> Judge<'a> {
                 || self.machine_holds(stepper, spec, row, None, firsts)?);
         }
         self.others_hold(stepper, spec, row, firsts)
+    }
+
+    /// Whether a property, an invariant or a lemma holds in `old`, or of the step to `new`. One that panics does not.
+    pub fn claim_holds(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        (old, new): (&[u32], Option<&[u32]>),
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
+        let result = match new {
+            Some(new) => self.step_holds(stepper, spec, old, new, firsts),
+            None => self.holds(stepper, spec, old, firsts),
+        };
+        // What is stuck may also be `coordinator`, which the tables ask.
+        result.or_else(|why| if is_panic(&why) && evaluated(stepper, spec, (old, new), firsts) != Ok(true) { Ok(false) } else { Err(why) })
     }
 
     /// Whether the conjuncts of `spec` that tables answer hold in `row`.
@@ -517,6 +531,12 @@ impl<'a> Judge<'a> {
         }
         Ok(true)
     }
+}
+
+/// The value of a function on one row or two, without tables.
+pub fn evaluated(stepper: &Stepper<'_>, spec: usize, (old, new): (&[u32], Option<&[u32]>), firsts: &[u32]) -> Result<bool, Stuck> {
+    let (old, new) = (stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)));
+    stepper.set.machine.holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
 }
 
 /// The word of the coordinator, unless `coordinator` returns a process that does not exist.

@@ -43,6 +43,7 @@ pub mod run;
 pub mod scope;
 pub mod sift;
 mod step;
+mod symmetry;
 mod text;
 mod waiting;
 mod walk;

@@ -143,6 +143,20 @@ impl Options {
     pub(crate) fn bounds(&self, n: usize, phases: usize) -> Bounds {
         Bounds { n, values: self.values.count(n), phases, nat: n }
     }
+    /// The note on the length of the `Vec`s that are enumerated with `n` processes, if there are any. Induction also enumerates states.
+    pub(crate) fn lengths_note(&self, a: &Algorithm, facts: &Facts, n: usize, with_states: bool) -> Option<String> {
+        let is_forged = a.faults.is_some() && a.rounds.iter().any(|round| round.message.has_vec());
+        let roles = [
+            ("states", with_states && a.state.has_vec()),
+            ("inputs", a.input.has_vec()),
+            ("requests", facts.asks && a.request.has_vec()),
+            ("parameters", open_fields(schedule::given_sort(a), &self.parameters).has_vec()),
+            ("forged messages", is_forged),
+        ];
+        let roles: Vec<&str> = roles.into_iter().filter_map(|(role, has_vec)| has_vec.then_some(role)).collect();
+        let length = self.bounds(n, 1).length();
+        (!roles.is_empty()).then(|| format!("a `Vec` in {} has a length of at most {length} (as --values, up to 3)", roles.join(", ")))
+    }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
         self.phases.unwrap_or(if a.rounds.len() == 1 { n + 1 } else { 2 })
@@ -192,13 +206,18 @@ pub fn parameters(machine: &dyn Machine, facts: &Facts, options: &Options, n: us
 
 /// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie outside the bounds.
 pub fn parameter_values(sort: &Sort, bounds: &Bounds, fixed: &[(String, Datum)]) -> Result<Vec<Datum>, CheckError> {
-    let mut open = sort.clone();
-    if let Sort::Struct(_, fields) = &mut open {
-        // A fixed field is not enumerated, so it may have any sort.
-        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
-    }
+    let open = open_fields(sort, fixed);
     let with_fixed = |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()));
     Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?.into_iter().filter_map(with_fixed).collect())
+}
+
+/// The sort with `()` for each fixed field. Such a field is not enumerated, so it may have any sort.
+fn open_fields(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
+    let mut open = sort.clone();
+    if let Sort::Struct(_, fields) = &mut open {
+        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
+    }
+    open
 }
 
 fn class(machine: &dyn Machine, facts: &Facts, d: &Datum, n: usize, phases: usize) -> Result<(Vec<usize>, Datum), Stuck> {

@@ -257,7 +257,8 @@ fn independent_conjuncts<'e>(typed: &Typed, e: &'e Expr) -> Vec<&'e Expr> {
     // `ho.n() - ho.parameters().f` has the same result for all heard-of sets and states.
     let varies = |e: &Expr| reads_choices(e) || e.variable().is_some() && e.ty != Ty::HeardOf;
     let parts = conjuncts(e);
-    if parts.iter().any(|part| part.any(&|e| panics(e) && e.any(&varies))) { vec![e] } else { parts }
+    let is_ordered = |part: &&Expr| typed.reaches(part, &Expr::is_partial) || part.any(&|e| panics(e) && e.any(&varies));
+    if parts.iter().any(is_ordered) { vec![e] } else { parts }
 }
 
 /// The arguments of `e`, if it calls `op` on the predicate's parameter.

@@ -9,10 +9,11 @@
 
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
+use crate::symmetry;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::{
-    Builtin, ContextOp, Effects, Expr, Function, HeardOfOp, MailboxOp, Node, Pattern, SetOp, SystemOp, Ty, Typed, Variable,
+    Builtin, ConsumerOp, ContextOp, Effects, Expr, Function, HeardOfOp, MailboxOp, Node, Pattern, SetOp, SystemOp, Ty, Typed, Variable,
 };
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
@@ -72,9 +73,10 @@ impl Facts {
         let effects: Effects = roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
         let mut facts = Facts::with(effects, asymmetric(&typed));
         let rotates = |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
-        // A counter in the state may grow in every round, and then there is no end of states.
+        // A counter or a `Vec` in the state may grow in every round, and then there is no end of states.
         facts.uses_round |= (facts.uses_coordinator && typed.coordinator.as_ref().is_none_or(rotates))
             || a.state.any(&|sort| matches!(sort, Sort::Nat | Sort::Phase))
+            || a.state.has_vec()
             || counts_in_wide_integers(&typed);
         let looking_back = roots(&typed).filter(|f| is_spec(f) && f.effects().contains(Effects::INITIAL_STATE));
         let specs: Option<Vec<Expr>> = looking_back.map(|f| Some(inlined(&typed, f.body.as_ref().ok()?))).collect();
@@ -170,8 +172,8 @@ pub fn may_panic(e: &Expr) -> bool {
         Node::Match(..) => true,
         Node::Op(Op::Add | Op::Mul, ..) => e.ty != Ty::Nat,
         Node::Nat(literal) => *literal > u64::from(u32::MAX),
-        // A rank, or the size of a ring.
-        Node::Builtin(_, args) => args.iter().any(|arg| arg.ty == Ty::Nat),
+        // A number may be a rank, or the size of a ring.
+        Node::Builtin(_, args) => e.is_partial() || args.iter().any(|arg| arg.ty == Ty::Nat),
         _ => false,
     }
 }
@@ -194,8 +196,11 @@ fn may_overflow(e: &Expr) -> bool {
 
 /// Whether a process may count without a practical bound: it calculates in 32 bits or more.
 fn counts_in_wide_integers(typed: &Typed) -> bool {
-    let grows =
-        |e: &Expr| matches!(e.node, Node::Op(Op::Add | Op::Sub | Op::Mul, ..)) && matches!(e.ty, Ty::Word("u32" | "u64" | "i32" | "i64"));
+    let calculates = |e: &Expr| {
+        matches!(e.node, Node::Op(Op::Add | Op::Sub | Op::Mul, ..) | Node::Builtin(Builtin::Word(_) | Builtin::Consumer(ConsumerOp::Sum), _))
+    };
+    let is_wide = |sort: &Sort| matches!(sort, Sort::Word("u32" | "u64" | "i32" | "i64"));
+    let grows = |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));
     let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
     typed.reachable(steps.chain([&typed.init])).into_iter().any(|body| body.any(&grows))
 }
@@ -231,17 +236,8 @@ fn asymmetric(typed: &Typed) -> Option<String> {
     if let Some((what, _)) = sorts.into_iter().find(|(_, s)| holds_pid(s)) {
         return Some(format!("process ids occur in the {what}"));
     }
-    let mut numbering = vec![];
-    for body in typed.reachable(roots(typed)) {
-        body.walk(&mut |e| match e.node {
-            Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => numbering.push(op),
-            _ => {}
-        });
-    }
-    match numbering.first() {
-        Some(op) => Some(format!("`{}` distinguishes processes", op.name())),
-        None => typed.ordered.iter().any(holds_pid).then(|| "process ids are compared by order".into()),
-    }
+    let by_order = || typed.ordered.iter().any(holds_pid).then(|| "process ids are compared by order".into());
+    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>()).or_else(by_order)
 }
 
 /// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a field that holds none.

@@ -177,7 +177,7 @@ impl<'w, 'm> Walker<'w, 'm> {
             }
         };
         for spec in &self.due[k].1 {
-            if !self.judge.step_holds(self.stepper, *spec, row, &next, firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            if !self.judge.claim_holds(self.stepper, *spec, (row, Some(&next)), firsts).map_err(|why| Halt::Spec(*spec, why))? {
                 return Ok(Step::Violates(Broken::Spec(*spec), Some(next)));
             }
         }
@@ -187,11 +187,11 @@ impl<'w, 'm> Walker<'w, 'm> {
     /// The first property or invariant that does not hold in `row`.
     fn violated(&mut self, row: &[u32], firsts: &[u32]) -> Result<Option<Broken>, Halt> {
         let due = &self.due[self.stepper.round(row) % self.stepper.rounds].0;
-        if self.judge.all_hold(self.stepper, due, row, firsts).map_err(|(spec, why)| Halt::Spec(spec, why))? {
+        if self.judge.all_hold(self.stepper, due, row, firsts) == Ok(true) {
             return Ok(None);
         }
         for spec in &due.specs {
-            if !self.judge.holds(self.stepper, *spec, row, firsts).map_err(|why| Halt::Spec(*spec, why))? {
+            if !self.judge.claim_holds(self.stepper, *spec, (row, None), firsts).map_err(|why| Halt::Spec(*spec, why))? {
                 return Ok(Some(Broken::Spec(*spec)));
             }
         }

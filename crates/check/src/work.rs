@@ -8,7 +8,7 @@
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
-use heardof_core::typed::{Effects, Expr, Function, Node, Typed};
+use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Typed};
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Progress};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -149,6 +149,8 @@ fn operations<'t>(typed: &'t Typed, function: &'t Function, n: u64, known: &mut 
             Node::Builtin(op, args) if op.effects().contains(Effects::QUANTIFIES) => {
                 inner * n.pow(args.iter().filter_map(Expr::closure).map(|closure| closure.params.len() as u32).max().unwrap_or(0))
             }
+            // Collections mostly have about as many elements as there are processes.
+            Node::For(_) | Node::Builtin(Builtin::Consumer(_), _) => inner * n,
             _ => inner,
         };
         (all + 1).min(MAX_OPERATIONS)

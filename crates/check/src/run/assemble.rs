@@ -72,6 +72,7 @@ pub(super) fn assemble(
         report.notes.push("every sequence of coordinators was tried for the explored phases".into());
     }
     report.notes.extend(forged);
+    report.notes.extend(report.figures.last().and_then(|last| options.lengths_note(a, facts, last.n, false)));
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(
             "some processes terminate only because finished ones pass on their decision: too few are left to satisfy the predicates".into(),

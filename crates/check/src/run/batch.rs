@@ -3,7 +3,7 @@
 //! Example: One-Third Rule with n = 4 is a batch of five configurations. Their outcomes add up to one row of the report.
 
 use super::cases::{Case, Size};
-use super::shown::show_found;
+use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
 use crate::explore::{Broken, Budget, Halt, Reach, explore};
@@ -15,6 +15,7 @@ use crate::requirement::{Coverage, Reason, is_liveness};
 use crate::step::{Setting, Stepper};
 use crate::text::Facts;
 use heardof_core::Datum;
+use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -95,6 +96,13 @@ impl Outcome {
             sightings: Sightings::default(),
             unfoldable: false,
         }
+    }
+
+    /// The outcome of an exploration that a panic has ended.
+    fn ended_by(mut self, a: &Algorithm, violation: Violation) -> Outcome {
+        self.violations.push(violation);
+        self.coverage.doubt_all(a, |_| true, Reason::OtherViolation);
+        self
     }
 
     fn add(&mut self, other: Outcome) {
@@ -202,11 +210,18 @@ impl<'a> Batch<'a> {
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
         let reach = Reach { rounds, depth: self.depth, states: limit_states, hurry, goals_only, budget: self.budget };
         let halted = |halt: Halt| too_large(a, size.n, halt);
-        let Some(explored) = explore(stepper, judge, &phases.any, inputs, reach).map_err(halted)? else { return Ok(None) };
+        let mut outcome = self.empty(size);
+        let explored = match explore(stepper, judge, &phases.any, inputs, reach) {
+            Err(Halt::Function("init", _)) if let Some(violation) = show_init(stepper, inputs) => {
+                outcome.figures.configurations = 1;
+                return Ok(Some(outcome.ended_by(a, violation)));
+            }
+            other => other.map_err(halted)?,
+        };
+        let Some(explored) = explored else { return Ok(None) };
         if !fresh && !explored.found.is_empty() {
             return again();
         }
-        let mut outcome = self.empty(size);
         for found in &explored.found {
             outcome.violations.push(show_found(a, stepper, phases, &explored, found)?);
         }
@@ -231,7 +246,13 @@ impl<'a> Batch<'a> {
             outcome.coverage.doubt_all(a, |kind| stuck || is_liveness(kind), Reason::OtherViolation);
         } else if self.options.liveness && !phases.good.is_empty() {
             let reach = live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
-            let live = Liveness::of(stepper, judge, phases, &explored, reach).map_err(halted)?;
+            let live = match Liveness::of(stepper, judge, phases, &explored, reach) {
+                Err(Halt::Spec(..)) if !fresh => return again(),
+                Err(Halt::Spec(spec, why)) if let Some(found) = panicking(stepper, &explored, spec, &why) => {
+                    return Ok(Some(outcome.ended_by(a, show_found(a, stepper, phases, &explored, &found)?)));
+                }
+                other => other.map_err(halted)?,
+            };
             if !fresh && live.failures.iter().any(|failure| failure.certain || goals_only) {
                 return again();
             }

@@ -3,16 +3,18 @@
 use super::lasso::{Lasso, lasso};
 use super::{Violation, too_large};
 use crate::counterexample::{Counterexample, Round};
+use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
 use crate::joint::Numbered;
+use crate::judge::evaluated;
 use crate::live::{Failed, Failure, Phases};
 use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
 use crate::waiting::Waiting;
-use heardof_core::Pid;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::machine::{Stuck, Subject};
+use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Pid};
 
 fn stuck(why: Stuck) -> CheckError {
     CheckError::Stuck { function: "a step of a counterexample".into(), why }
@@ -102,8 +104,7 @@ fn last_step(
 ) -> Result<Vec<u32>, CheckError> {
     let firsts = &explored.firsts;
     let fits = |stepper: &Stepper<'_>, next: &[u32]| {
-        let value = stepper.set.machine.holds(spec, Subject::Step(&stepper.system(row, firsts), &stepper.system(next, firsts)));
-        value == Ok(wanted)
+        (evaluated(stepper, spec, (row, Some(next)), firsts) == Ok(true)) == wanted
     };
     let mut target = target.to_vec();
     stepper.canonical(&mut target).map_err(stuck)?;
@@ -170,11 +171,20 @@ pub(super) fn show_found(
     explored: &Explored,
     found: &Found,
 ) -> Result<Violation, CheckError> {
-    let (mut run, mut row) = walk(stepper, explored, &explored.path(found.state), phases)?;
-    if let (Some(to), Broken::Spec(spec)) = (&found.step_to, &found.what) {
-        row = last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?;
-    }
+    let (mut run, row) = walk(stepper, explored, &explored.path(found.state), phases)?;
+    let next = match (&found.step_to, &found.what) {
+        (Some(to), Broken::Spec(spec)) => Some(last_step(stepper, explored, phases, &mut run, &row, to, (*spec, false))?),
+        _ => None,
+    };
     let (property, kind, explanation) = match &found.what {
+        Broken::Spec(spec) if let Err(why) = evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts) => {
+            let function = a.specs[*spec].name.clone();
+            if !is_panic(&why) {
+                return Err(CheckError::Stuck { function, why });
+            }
+            let explanation = format!("`{function}` has no result {}: {why}", if next.is_some() { "for the last step" } else { "at the end" });
+            (function, "stuck", explanation)
+        }
         Broken::Spec(spec) => {
             let spec = &a.specs[*spec];
             let kind = match spec.kind {
@@ -204,6 +214,25 @@ pub(super) fn show_found(
         }
     };
     Ok(Violation { property, kind, explanation, run })
+}
+
+/// An explored state in which the one-state function `spec` is stuck for this reason; if possible, one between two phases.
+pub(super) fn panicking(stepper: &Stepper<'_>, explored: &Explored, spec: usize, why: &Stuck) -> Option<Found> {
+    let is_stuck = |state: &usize| evaluated(stepper, spec, (explored.states.row(*state), None), &explored.firsts).as_ref() == Err(why);
+    let is_boundary = |state: &usize| stepper.round(explored.states.row(*state)).is_multiple_of(stepper.rounds);
+    let state = (0..explored.states.len()).filter(is_boundary).chain(0..explored.states.len()).find(is_stuck)?;
+    Some(Found { what: Broken::Spec(spec), state, step_to: None })
+}
+
+/// The violation, if `init` panics for one of these inputs.
+pub(super) fn show_init(stepper: &mut Stepper<'_>, inputs: &[Datum]) -> Option<Violation> {
+    let (n, parameters) = (stepper.set.n, stepper.set.parameters.clone());
+    let (p, why) = Pid::all(n).zip(inputs).find_map(|(p, input)| Some((p, stepper.init(p, input).err().filter(is_panic)?)))?;
+    let with = if parameters == Datum::Unit { String::new() } else { format!(" and {parameters}") };
+    let explanation = format!("{p} has no first state for the input {}, with n = {n}{with}: {why}", inputs[p.index()]);
+    let (byzantine, inputs) = (set_of(stepper.set.fault.byzantine), inputs.to_vec());
+    let run = Counterexample { n, parameters, inputs, initially: vec![], before: vec![], rounds: vec![], byzantine, stuck: None };
+    Some(Violation { property: "init".into(), kind: "stuck", explanation, run })
 }
 
 /// A failure of liveness.

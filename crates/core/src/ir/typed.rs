@@ -18,6 +18,7 @@
 mod expand;
 pub mod ghost;
 mod lower;
+mod order;
 mod placement;
 pub mod source;
 #[cfg(test)]

@@ -6,8 +6,7 @@
 use super::Program;
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Pos};
-use crate::typed::{Builtin, Effects, Expr, Function, MailboxOp, Node, SetOp, Ty, Typed};
-use crate::{Sort, typed};
+use crate::typed::{self, Builtin, ConsumerOp, Effects, Expr, Function, MailboxOp, Node, PanicOp, SetOp, Typed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -151,10 +150,10 @@ impl Collector<'_> {
     fn expr(&mut self, e: &Expr, owner: (&str, Option<&str>), parent: Option<usize>) {
         let ways = ways(e);
         for child in e.children() {
-            if closure_in_order(self.typed, e).is_some_and(|closure| std::ptr::eq(closure, child)) {
+            if applied_in_order(self.typed, e).iter().any(|part| std::ptr::eq(part, child)) {
                 continue;
             }
-            let way = ways.iter().find(|(_, body)| std::ptr::eq(*body, child));
+            let way = ways.iter().find(|(_, body)| std::ptr::eq(*body, child) && !only_panics(body));
             let inner = way.map(|(way, _)| self.branch(child, owner, e.at, *way, parent));
             self.expr(child, owner, inner.or(parent));
         }
@@ -174,7 +173,12 @@ impl Collector<'_> {
 
 /// The branches of `e` itself.
 fn ways(e: &Expr) -> Vec<(Way, &Expr)> {
+    let is_literal = |e: &Expr| matches!(e.node, Node::Bool(_));
     match &e.node {
+        // An expansion has no position. `assert!`, `matches!` and `unreachable!()` have no branches that a run should take.
+        _ if e.at == Pos::default() => vec![],
+        Node::If(_, _, other) if other.call_of(PanicOp::Assertion).is_some() => vec![],
+        Node::Match(_, arms) if arms.iter().all(|arm| is_literal(&arm.body) && [e.at, Pos::default()].contains(&arm.body.at)) => vec![],
         Node::If(_, then, other) => vec![(Way::Then, then), (Way::Else, other)],
         // `broadcast_some` is translated to a `match` whose calls have its own position. The source has no such arms.
         Node::Match(_, arms) if arms.iter().all(|arm| matches!(arm.body.node, Node::Builtin(..)) && arm.body.at == e.at) => vec![],
@@ -183,14 +187,21 @@ fn ways(e: &Expr) -> Vec<(Way, &Expr)> {
     }
 }
 
-/// The closure of `e`, if `e` applies it in the order of process ids and stops at the first result that decides. A run with renamed
-/// processes may then take other branches in it, so they are not recorded.
-fn closure_in_order<'a>(typed: &Typed, e: &'a Expr) -> Option<&'a Expr> {
-    let has_pids = |ty: &Ty| typed.sort(ty).is_none_or(|sort| sort.any(&|sort| *sort == Sort::Pid));
+fn only_panics(e: &Expr) -> bool {
     match &e.node {
-        Node::Builtin(Builtin::Mailbox(MailboxOp::Any | MailboxOp::All), args) => args.last(),
-        Node::Builtin(Builtin::Set(SetOp::Any | SetOp::All), args) if has_pids(&args[0].ty) => args.last(),
-        _ => None,
+        Node::Block(statements) => statements.first().is_some_and(only_panics),
+        _ => e.call_of(PanicOp::Reached).is_some(),
+    }
+}
+
+/// The closure or the iterator of `e`, if `e` applies it in the order of process ids and stops at the first result that decides. A run
+/// with renamed processes may then take other branches in it, so they are not recorded.
+fn applied_in_order<'a>(typed: &Typed, e: &'a Expr) -> &'a [Expr] {
+    match &e.node {
+        Node::Builtin(Builtin::Mailbox(MailboxOp::Any | MailboxOp::All), args) => &args[1..],
+        Node::Builtin(Builtin::Set(SetOp::Any | SetOp::All), args) if typed.may_hold_pid(&args[0].ty) => &args[1..],
+        Node::Builtin(Builtin::Consumer(ConsumerOp::Any | ConsumerOp::All), args) if typed.follows_pids(&args[0]) => args,
+        _ => &[],
     }
 }
 
@@ -198,8 +209,8 @@ fn contains_body(bodies: &[&Expr], function: &Function) -> bool {
     function.body.as_ref().is_ok_and(|body| bodies.iter().any(|other| std::ptr::eq(*other, body)))
 }
 
-/// Whether a closure of [`closure_in_order`] in one of `bodies` calls `helper`, directly or not.
+/// Whether a part that is [`applied_in_order`] in one of `bodies` calls `helper`, directly or not.
 fn is_called_in_order(typed: &Typed, bodies: &[&Expr], helper: &Function) -> bool {
     let calls = |e: &Expr| matches!(e.node, Node::Call(callee, _) if contains_body(&typed.reachable([typed.function(callee)]), helper));
-    bodies.iter().any(|body| body.any(&|e| closure_in_order(typed, e).is_some_and(|closure| closure.any(&calls))))
+    bodies.iter().any(|body| body.any(&|e| applied_in_order(typed, e).iter().any(|part| part.any(&calls))))
 }

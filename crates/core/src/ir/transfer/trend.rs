@@ -8,7 +8,7 @@
 
 use super::{Read, Reading, is_timeless, value_arguments};
 use crate::ir::Op;
-use crate::typed::{Builtin, Constructor, Expr, FunctionOp, Node, OptionOp, SetOp, SystemOp, Ty};
+use crate::typed::{Builtin, Constructor, Expr, FunctionOp, Node, OptionOp, PanicOp, SetOp, SystemOp, Ty};
 
 /// What is known of an expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -123,7 +123,8 @@ fn facts<'e>(e: &'e Expr, value: bool, known: &mut Vec<&'e Expr>) {
 
 fn of_builtin(reading: &Reading<'_>, op: Builtin, args: &[Expr], set: &[&Expr]) -> Trend {
     use Builtin::{Option, Set, System};
-    if !is_timeless(op) {
+    // A cut may reach a panic that no lock-step state reaches.
+    if !is_timeless(op) || matches!(op, Builtin::Panic(PanicOp::Reached | PanicOp::Assertion)) {
         return UNKNOWN;
     }
     let mut known = set.to_vec();
