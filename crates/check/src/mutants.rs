@@ -171,6 +171,9 @@ impl<'a> Finder<'a> {
             // A written type stays, and the expression inside it is mutated.
             return self.child(0, e.children()[0], role);
         }
+        if self.scope.is_assertion(e) {
+            return;
+        }
         let outer = self.at;
         if e.at != Pos::default() {
             self.at = e.at;

@@ -9,8 +9,8 @@
 use crate::text::may_panic;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
-    AdapterOp, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp, Ty,
-    Typed, ValueOp, VecOp, WordOp,
+    AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp, Ty,
+    Typed, ValueOp, WordOp,
 };
 use std::collections::BTreeSet;
 
@@ -31,7 +31,9 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function]) -> Option<String> {
         };
         search.stops_early(function.body.as_ref().ok()?, claimed)
     };
-    reason.or_else(|| roots.iter().find_map(&mut stops_early))
+    let compares_pids = |e: &Expr| compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty));
+    let is_ordered = typed.reachable(typed.all_functions()).into_iter().any(|body| body.any(&compares_pids));
+    reason.or_else(|| is_ordered.then(|| "process ids are compared by order".into())).or_else(|| roots.iter().find_map(&mut stops_early))
 }
 
 /// Why the node itself tells processes apart.
@@ -41,7 +43,6 @@ fn distinguishes(typed: &Typed, e: &Expr) -> Option<String> {
     match &e.node {
         Node::Builtin(Builtin::Source(SourceOp::Mailbox), _) => None,
         Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => Some(format!("`{}` distinguishes processes", op.name())),
-        _ if compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty)) => Some("process ids are compared by order".into()),
         Node::Builtin(op, _) if follows_pids() && !ignores_order(*op, &e.ty) => in_order("an iterator"),
         Node::For(repeated) if follows_pids() && !commutes(repeated) => in_order("a loop"),
         _ => None,
@@ -52,14 +53,13 @@ fn line(e: &Expr) -> String {
     if e.at.line == 0 { String::new() } else { format!(" in line {}", e.at.line) }
 }
 
-/// The type that the node compares by order, if the expansion of a derived operation may have introduced the comparison.
+/// The type that the node compares by order, or an option of it. The order of a source matters only to what consumes it.
 fn compared(e: &Expr) -> Option<&Ty> {
     match &e.node {
         Node::Op(Op::Lt | Op::Le | Op::Gt | Op::Ge, left, _) => Some(&left.ty),
-        Node::Builtin(Builtin::Value(ValueOp::Min | ValueOp::Max) | Builtin::Set(SetOp::First), _) => Some(&e.ty),
-        Node::Builtin(Builtin::Consumer(ConsumerOp::Min | ConsumerOp::Max), _) => Some(&e.ty),
-        Node::Builtin(Builtin::Consumer(ConsumerOp::MinByKey | ConsumerOp::MaxByKey) | Builtin::Vec(VecOp::Sorted), args) => {
-            args.last().map(|key| &key.ty)
+        Node::Builtin(Builtin::Source(_), _) => None,
+        Node::Builtin(op, args) if op.signature().bounds.iter().any(|bound| matches!(bound, Bound::Ordered(_))) => {
+            Some(&args.last().filter(|key| key.closure().is_some()).unwrap_or(e).ty)
         }
         _ => None,
     }

@@ -236,8 +236,7 @@ fn asymmetric(typed: &Typed) -> Option<String> {
     if let Some((what, _)) = sorts.into_iter().find(|(_, s)| holds_pid(s)) {
         return Some(format!("process ids occur in the {what}"));
     }
-    let by_order = || typed.ordered.iter().any(holds_pid).then(|| "process ids are compared by order".into());
-    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>()).or_else(by_order)
+    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>())
 }
 
 /// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a field that holds none.

@@ -1,6 +1,7 @@
 //! The integration tests of the checker.
 
 mod brute_force;
+mod collections;
 mod corrupted;
 mod limits;
 mod modelling;

@@ -1,5 +1,6 @@
 //! The mutation operators: each looks at one node and proposes nodes to stand in its place.
 
+mod collections;
 mod conditions;
 mod mailbox;
 mod statements;
@@ -46,6 +47,7 @@ pub fn propose(e: &Expr, role: Role, scope: &Scope<'_>) -> Vec<Change> {
     mailbox::propose(e, scope, &mut out);
     statements::propose(e, role, scope, &mut out);
     values::propose(e, role, scope, &mut out);
+    collections::propose(e, scope, &mut out);
     out.retain(|c| c.new != e.node);
     out
 }

@@ -2,7 +2,7 @@
 
 use heardof_core::Sort;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pat};
-use heardof_core::typed::{Builtin, ContextOp, Effects, Resolution, Ty, source};
+use heardof_core::typed::{Builtin, ContextOp, Derived, PanicOp, Resolution, Ty, source};
 
 /// Which function is mutated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,7 +44,7 @@ impl<'a> Scope<'a> {
 
     /// The variables that can be written here, outermost first, with their types.
     fn visible(&self) -> impl Iterator<Item = (&'a str, &'a Ty)> {
-        let unshadowed = self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !self.vars[k + 1..].contains(name));
+        let unshadowed = self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !name.contains('$') && !self.vars[k + 1..].contains(name));
         unshadowed.filter_map(|(_, name)| Some((*name, self.resolution.bound(name)?)))
     }
 
@@ -86,11 +86,24 @@ impl<'a> Scope<'a> {
         self.resolution.builtin(e.unascribed())
     }
 
-    /// The place that `e` itself assigns or changes.
-    pub fn assigned<'e>(&self, e: &'e Expr) -> Option<&'e Expr> {
-        let changes =
-            matches!(e.node, ExprNode::Set(..)) || self.resolution.builtin(e).is_some_and(|op| op.effects().contains(Effects::ASSIGNS));
-        changes.then(|| e.children()[0].unascribed())
+    /// The derived operation that an expression calls.
+    pub fn derived(&self, e: &Expr) -> Option<Derived> {
+        self.resolution.derived(e.unascribed())
+    }
+
+    /// Whether `e` calls a helper.
+    pub fn calls_helper(&self, e: &Expr) -> bool {
+        self.resolution.helper(e).is_some()
+    }
+
+    /// Whether `e` is an `assert!`. It belongs to the specification.
+    pub fn is_assertion(&self, e: &Expr) -> bool {
+        matches!(&e.node, ExprNode::If(_, _, otherwise) if self.builtin(otherwise) == Some(PanicOp::Assertion.into()))
+    }
+
+    /// The places that `e` itself assigns or changes.
+    pub fn assigned<'e>(&self, e: &'e Expr) -> Vec<&'e Expr> {
+        self.resolution.changed(e).into_iter().map(Expr::unascribed).collect()
     }
 
     /// Whether `e` is `Some(..)`.

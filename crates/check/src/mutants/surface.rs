@@ -16,6 +16,16 @@ pub fn with_references(e: &Expr, strength: u8, operation: &dyn Fn(&Expr) -> Opti
     Printer { operation, references: vec![] }.at(e, strength)
 }
 
+/// The reserved name of a loop.
+pub(super) const FOR: &str = "$for";
+
+/// The operator that a reserved name stands for.
+pub(super) fn operator(name: &str) -> Option<&'static str> {
+    const OPERATORS: [(&str, &str); 7] =
+        [("$and", "&"), ("$or", "|"), ("$xor", "^"), ("$shl", "<<"), ("$shr", ">>"), ("$range", ".."), ("$range-inclusive", "..=")];
+    OPERATORS.iter().find(|(reserved, _)| *reserved == name).map(|(_, sign)| *sign)
+}
+
 #[derive(Clone)]
 struct Printer<'a> {
     operation: &'a dyn Fn(&Expr) -> Option<Builtin>,
@@ -34,6 +44,7 @@ impl Printer<'_> {
             ExprNode::Var(name) => name.clone(),
             ExprNode::Field(of, name) => format!("{}.{name}", self.at(of, 7)),
             ExprNode::Index(s, i) => format!("{}[{}]", self.at(s, 7), self.at(i, 0)),
+            ExprNode::Call(name, _) | ExprNode::Method(name, ..) if let Some(text) = self.reserved(name, &e.children(), outer) => text,
             ExprNode::Call(name, args) => format!("{name}({})", self.list(args)),
             ExprNode::Method(name, of, args) => match (self.operation)(e) {
                 Some(op) => self.method(op, of, args),
@@ -64,6 +75,9 @@ impl Printer<'_> {
                 }
             },
             ExprNode::Tuple(es) => format!("({})", self.list(es)),
+            ExprNode::If(c, _, b) if matches!(&b.node, ExprNode::Call(name, _) if name == "$assertion") => {
+                format!("assert!({});", self.at(c, 0))
+            }
             ExprNode::If(c, a, b) if b.node == ExprNode::Unit => format!("if {} {}", self.at(c, 0), self.body(a)),
             ExprNode::If(c, a, b) if matches!(b.node, ExprNode::If(..)) => {
                 format!("if {} {} else {}", self.at(c, 0), self.body(a), self.at(b, 0))
@@ -81,6 +95,30 @@ impl Printer<'_> {
             ExprNode::Let(p, e) => format!("let {} = {};", pattern(p), self.at(e, 0)),
             ExprNode::Set(place, e) => format!("{} = {};", self.at(place, 0), self.at(e, 0)),
         }
+    }
+
+    /// The syntax that a call with a reserved name stands for.
+    fn reserved(&self, name: &str, operands: &[&Expr], outer: u8) -> Option<String> {
+        let enclosed = |text: String| if outer > 0 { format!("({text})") } else { text };
+        let range = |ends: &[&Expr]| format!("{}..{}", self.at(ends[0], 1), ends.get(1).map_or(String::new(), |end| self.at(end, 1)));
+        Some(match (name, operands) {
+            ("$range" | "$range-inclusive", [a, b]) => enclosed(format!("{}{}{}", self.at(a, 1), operator(name)?, self.at(b, 1))),
+            (_, [a, b]) if let Some(sign) = operator(name) => enclosed(format!("{} {sign} {}", self.at(a, 6), self.at(b, 6))),
+            ("$slice" | "$slice-from", [of, ends @ ..]) => format!("{}[{}]", self.at(of, 7), range(ends)),
+            ("$get-slice" | "$get-slice-from", [of, ends @ ..]) => format!("{}.get({})", self.at(of, 7), range(ends)),
+            ("$drain" | "$drain-from", [of, ends @ ..]) => format!("{}.drain({})", self.at(of, 7), range(ends)),
+            ("$cast", [of]) => enclosed(format!("{} as _", self.at(of, 6))),
+            ("$vec", _) => format!("vec![{}]", self.list(operands.iter().copied())),
+            ("$repeat", [element, len]) => format!("vec![{}; {}]", self.at(element, 0), self.at(len, 0)),
+            ("$default", _) => "Default::default()".into(),
+            ("$panic" | "$assertion", _) => "panic!()".into(),
+            ("$mut", [.., body]) => self.at(body, outer),
+            (FOR, [source, Expr { node: ExprNode::Lambda(body), .. }, until @ ..]) => {
+                let exit: String = until.iter().map(|until| format!(" until {}", self.at(until, 0))).collect();
+                format!("for {} in {} {}{exit}", pattern(&body.params.first()?.0), self.at(source, 0), self.body(&body.body))
+            }
+            _ => return None,
+        })
     }
 
     /// A built-in method, with the references that its signature requires.
@@ -164,6 +202,11 @@ mod tests {
             ("(block (let k 1) (set (field p x) (tuple k (unit))))", "{ let k = 1; p.x = (k, ()); }"),
             ("(struct Self ((x input) (d (variant Some ((0 (struct Q ((a 1)) q)))))))", "Self { x: input, d: Some(Q { a: 1, ..q }) }"),
             ("(op * (ascribe \"u8\" (op + a 1)) b)", "(a + 1) * b"),
+            ("(method count (call $range 0 (op + k 1)))", "(0..k + 1).count()"),
+            ("(method $slice v a (method len (method $slice-from w 1)))", "v[a..w[1..].len()]"),
+            ("(op == (method $and (op + a 1) (method $shl 1 k)) (method $cast b))", "((a + 1) & (1 << k)) == (b as _)"),
+            ("(call $vec (call $default) (call $repeat 0 n))", "vec![Default::default(), vec![0; n]]"),
+            ("(call $mut v (call $for v (lam (x) (if x (unit) (call $assertion))) done))", "for x in v { assert!(x); } until done"),
             ("(call to q (index s i))", "to(q, s[i])"),
         ];
         for (text, expected) in table {

@@ -3,7 +3,7 @@
 //! [`explain`] prints a whole algorithm from its text: state, initialization, `S_p^r` and `T_p^r` of every round, communication
 //! predicates, properties, invariants and the ladder of progress. [`explain_expr`] prints one formula, for reports.
 //!
-//! `formula` and `calls` print expressions, `steps` functions of the process, `sections` the specification, `layout` breaks lines.
+//! `formula`, `calls`, `sequences` and `chains` print expressions, `steps` functions of the process, `sections` the specification, `layout` breaks lines.
 //!
 //! Worked example: the update of One-Third Rule is printed as
 //!
@@ -16,9 +16,12 @@
 //! ```
 
 mod calls;
+mod chains;
+mod expansions;
 mod formula;
 mod layout;
 mod sections;
+mod sequences;
 mod steps;
 
 use super::sorts::SortError;
@@ -166,7 +169,7 @@ fn of_spec<'a>(typed: &'a Typed, spec: &SpecText, f: &Function) -> Notation<'a> 
 
 /// The notation inside a helper. Of several systems, or several heard-of sets, each after the first has one more prime.
 fn of_helper<'a>(typed: &'a Typed, f: &Function) -> Notation<'a> {
-    let mut notation = Notation::inside(typed, f, f.is_method().then(process));
+    let mut notation = Notation::inside(typed, f, calls::is_of_state(typed, f).then(process));
     for ty in [Ty::System, Ty::HeardOf] {
         let has_type =
             |param: &&typed::Variable| f.body.as_ref().is_ok_and(|body| body.any(&|e| e.variable() == Some(param) && e.ty == ty));
@@ -237,7 +240,7 @@ fn faults(typed: &Typed) -> layout::Doc {
 /// A sort as a set.
 fn sort(algorithm: &Algorithm, s: &Sort) -> String {
     let inner = |s: &Sort| match s {
-        Sort::Option(_) | Sort::Tuple(_) | Sort::Map(..) => format!("({})", sort(algorithm, s)),
+        Sort::Option(_) | Sort::Tuple(_) | Sort::Map(..) if s.as_sequence().is_none() => format!("({})", sort(algorithm, s)),
         s => sort(algorithm, s),
     };
     let generic = algorithm.generics.iter().find(|(_, _, of)| of == s && !matches!(s, Sort::Unit | Sort::Bool | Sort::Nat));
@@ -254,6 +257,9 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
         Sort::Tuple(sorts) => sorts.iter().map(inner).collect::<Vec<_>>().join(" × "),
         Sort::Option(s) => format!("{} ∪ {{⊥}}", inner(s)),
         Sort::Set(s) => format!("2^{}", inner(s)),
+        Sort::Map(_, element) if let Some(len) = s.array_len() => format!("{}^{len}", inner(element)),
+        Sort::Map(_, element) if s.as_sequence().is_some() => format!("Seq({})", sort(algorithm, element)),
+        Sort::Struct(..) if let Some(contents) = s.as_btree() => sort(algorithm, contents),
         Sort::Map(k, v) => format!("{} ⇀ {}", inner(k), inner(v)),
         Sort::Struct(name, _) | Sort::Enum(name, _) => (*name).into(),
     }

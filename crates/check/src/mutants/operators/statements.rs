@@ -10,8 +10,9 @@ use std::collections::BTreeSet;
 pub(super) fn propose(e: &Expr, role: Role, scope: &Scope<'_>, out: &mut Vec<Change>) {
     match &e.node {
         ExprNode::Set(place, value) => assignment(place, value, scope, out),
-        _ if scope.assigned(e).is_some() => {
-            out.push(change("assignment", "drop", "a change of a collection is dropped", ExprNode::Unit));
+        _ if !scope.assigned(e).is_empty() => {
+            let words = if scope.calls_helper(e) { "a call is dropped" } else { "a change of a collection is dropped" };
+            out.push(change("assignment", "drop", words, ExprNode::Unit));
         }
         ExprNode::Block(es) => order(es, scope, out),
         _ => sending(e, scope, out),
@@ -46,13 +47,18 @@ fn assignment(place: &Expr, value: &Expr, scope: &Scope<'_>, out: &mut Vec<Chang
     }
 }
 
+/// The place without its indices.
+fn collection(place: &Expr) -> &Expr {
+    if let ExprNode::Index(of, _) = &place.node { collection(of.unascribed()) } else { place }
+}
+
 /// The fields and variables that `e` assigns, and all that it mentions.
 fn touched<'e>(e: &'e Expr, scope: &Scope<'_>) -> (BTreeSet<&'e str>, BTreeSet<&'e str>) {
     let name = |e: &'e Expr| if let ExprNode::Field(_, name) | ExprNode::Var(name) = &e.node { Some(name.as_str()) } else { None };
     let (mut written, mut mentioned) = (BTreeSet::new(), BTreeSet::new());
     e.walk(&mut |e| {
         mentioned.extend(name(e));
-        written.extend(scope.assigned(e).and_then(name));
+        written.extend(scope.assigned(e).into_iter().map(collection).filter_map(name));
     });
     (written, mentioned)
 }

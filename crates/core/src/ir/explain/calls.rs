@@ -4,7 +4,7 @@
 
 use super::formula::{Formula, Level, Meaning, Notation, applied, atom, parameters, quantifier, some};
 use super::layout::{Doc, cat, enclosed, group, separated, text};
-use crate::typed::{Builtin, Callee, Constructor, Expr, Function, Lambda, Node};
+use crate::typed::{Builtin, Callee, Constructor, Effects, Expr, Function, Lambda, Node, Typed};
 use crate::typed::{ContextOp, FunctionOp, HeardOfOp, IntegerOp, MailboxOp, MapOp, OptionOp, PhaseOp, PidOp, SetOp, SystemOp, ValueOp};
 
 /// Methods of at most this many nodes are printed where they are called; larger ones are defined once.
@@ -32,10 +32,33 @@ fn cardinality(set: Doc) -> Formula {
 }
 
 /// Whether a helper is printed where it is called.
-pub(super) fn is_inlined(function: &Function) -> bool {
+pub(super) fn is_inlined(typed: &Typed, function: &Function) -> bool {
     let mut size = 0;
     function.body.iter().for_each(|body| body.walk(&mut |_| size += 1));
-    function.is_method() && (1..=MAX_INLINED_NODES).contains(&size)
+    is_of_state(typed, function) && (1..=MAX_INLINED_NODES).contains(&size) && !function.effects().contains(Effects::ASSIGNS)
+}
+
+fn has_receiver(function: &Function) -> bool {
+    function.params.first().is_some_and(|first| &*first.name == "self")
+}
+
+/// Whether a helper is a method of the state.
+pub(super) fn is_of_state(typed: &Typed, function: &Function) -> bool {
+    has_receiver(function) && function.name.rsplit_once("::").is_none_or(|(owner, _)| owner == typed.source.state.to_string())
+}
+
+/// The name of a helper; that of a method without its type, unless another helper is called so.
+pub(super) fn short_name<'t>(typed: &Typed, function: &'t Function) -> &'t str {
+    fn last(name: &str) -> &str {
+        name.rsplit_once("::").map_or(name, |(_, last)| last)
+    }
+    let namesakes = typed.helpers.iter().filter(|other| last(&other.name) == last(&function.name)).count();
+    if has_receiver(function) && namesakes == 1 { last(&function.name) } else { &function.name }
+}
+
+/// Whether a helper without parameters has the name of a constant.
+pub(super) fn is_constant(name: &str) -> bool {
+    name.rsplit("::").next().is_some_and(|last| !last.contains(char::is_lowercase))
 }
 
 impl Notation<'_> {
@@ -57,16 +80,17 @@ impl Notation<'_> {
     /// A call of a helper. A short method of a state is replaced by its body.
     pub(super) fn call(&self, callee: Callee, args: &[Expr]) -> Formula {
         let function = self.typed.function(callee);
-        let receiver = args.split_first().filter(|_| function.is_method());
+        let name = short_name(self.typed, function);
+        let receiver = args.split_first().filter(|_| is_of_state(self.typed, function));
         let Some((Some(Meaning::State(mark, i)), args)) = receiver.map(|(state, args)| (self.meaning(state), args)) else {
-            return applied(&function.name, self.all(args));
+            return if args.is_empty() && is_constant(name) { atom(name) } else { applied(name, self.all(args)) };
         };
         match &function.body {
-            Ok(body) if is_inlined(function) => {
+            Ok(body) if is_inlined(self.typed, function) => {
                 let terms = args.iter().map(|e| Meaning::Term(self.at(e, Level::Atom).flat()));
                 Notation::inside(self.typed, function, std::iter::once(Meaning::State(mark, i)).chain(terms)).formula(body)
             }
-            _ => applied(&format!("{}_{i}{mark}", function.name), self.all(args)),
+            _ => applied(&format!("{name}_{i}{mark}"), self.all(args)),
         }
     }
 
@@ -74,6 +98,11 @@ impl Notation<'_> {
     pub(super) fn builtin(&self, op: Builtin, args: &[Expr]) -> Formula {
         let special = match (op, args) {
             (Builtin::Function(op), _) => self.of_function(op, args),
+            (Builtin::New(op), _) => Some(self.of_new(op, args)),
+            (Builtin::Panic(op), _) => Some(self.of_panic(op, args)),
+            (Builtin::Vec(op), [of, args @ ..]) => self.of_sequence(op, of, args),
+            (Builtin::Word(op), [of, args @ ..]) => self.of_word(op, of, args),
+            (Builtin::Consumer(op), _) => Some(self.consumed(op, args)),
             (Builtin::Mailbox(op), [mailbox, args @ ..]) if self.is_received(mailbox) => self.of_mailbox(op, args),
             (Builtin::Context(_) | Builtin::System(_) | Builtin::HeardOf(_), [of, args @ ..]) => {
                 self.of_environment(op, self.mark(of), args)
@@ -82,7 +111,7 @@ impl Notation<'_> {
             (_, [of, args @ ..]) => self.of_collection(op, of, args).or_else(|| self.of_scalar(op, of, args)),
             (_, []) => None,
         };
-        special.unwrap_or_else(|| applied(op.name(), self.all(args)))
+        special.unwrap_or_else(|| applied(op.name().trim_start_matches('$'), self.all(args)))
     }
 
     fn of_function(&self, op: FunctionOp, args: &[Expr]) -> Option<Formula> {
@@ -189,7 +218,7 @@ impl Notation<'_> {
     }
 
     /// A name for the sender of a message that nothing in scope has.
-    fn sender_name(&self) -> &'static str {
+    pub(super) fn sender_name(&self) -> &'static str {
         let taken =
             |name: &str| self.scope.iter().any(|(_, m)| matches!(m, Meaning::Term(t) if t == name || t.contains(&format!("({name})"))));
         ["q", "q′", "q″"].into_iter().find(|name| !taken(name)).unwrap_or("q‴")

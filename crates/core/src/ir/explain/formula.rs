@@ -6,10 +6,13 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
+use super::expansions::{Shown, written};
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
+use super::sequences::asserted;
+use crate::collections::BTREE;
 use crate::ir::Op;
-use crate::typed::{Builtin, Constructor, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable};
-use crate::typed::{ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp};
+use crate::typed::{Builtin, Constructor, Effects, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable};
+use crate::typed::{ContextOp, HeardOfOp, MailboxOp, MapOp, OptionOp, PhaseOp, SetOp, SystemOp, ValueOp, VecOp, WordOp};
 
 /// How strongly a formula binds, weakest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -45,7 +48,7 @@ pub(super) enum Meaning {
 impl Meaning {
     /// The variables of a pattern, each printed by its name.
     pub(super) fn by_name(p: &Pattern) -> Names {
-        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(variable.name.to_string()))).collect()
+        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(written(variable)))).collect()
     }
 }
 
@@ -79,7 +82,7 @@ pub(super) fn applied(name: &str, args: Vec<Doc>) -> Formula {
 type Relation = (Doc, &'static str, Doc);
 
 fn negated(operator: &str) -> Option<&'static str> {
-    const PAIRS: [(&str, &str); 5] = [("=", "≠"), ("<", "≥"), (">", "≤"), ("∈", "∉"), ("⊆", "⊈")];
+    const PAIRS: [(&str, &str); 6] = [("=", "≠"), ("<", "≥"), (">", "≤"), ("∈", "∉"), ("⊆", "⊈"), ("≼", "⋠")];
     PAIRS.iter().find_map(|(a, b)| if *a == operator { Some(*b) } else { (*b == operator).then_some(*a) })
 }
 
@@ -100,6 +103,16 @@ impl<'a> Notation<'a> {
         let mut inner = self.clone();
         inner.scope.extend(names);
         inner
+    }
+
+    /// Takes `name` for a bound variable, with primes if it is in use.
+    pub(super) fn reserve(&mut self, name: &str) -> String {
+        let mut name = name.to_string();
+        while self.scope.iter().any(|(_, meaning)| matches!(meaning, Meaning::Term(term) if *term == name)) {
+            name.push('\'');
+        }
+        self.scope.push((Variable { id: u32::MAX, name: name.as_str().into() }, Meaning::Term(name.clone())));
+        name
     }
 
     pub(super) fn meaning(&self, e: &Expr) -> Option<Meaning> {
@@ -152,15 +165,23 @@ impl<'a> Notation<'a> {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 Some(Meaning::Message(parts)) => atom(format!("⟨{}⟩", parts.join(", "))),
                 Some(Meaning::Mailbox) => atom("mb_p"),
-                _ => atom(symbol(&variable.name)),
+                _ => atom(symbol(&written(variable))),
             },
+            // A `BTreeSet` or `BTreeMap` is printed as its contents.
+            Node::Field(of, _) if self.typed.sort(&of.ty).is_some_and(|sort| sort.as_btree().is_some()) => self.formula(of),
+            Node::Construct(Constructor::Struct(BTREE), fields, _) => self.formula(&fields[0].1),
             Node::Field(of, member) => self.field(of, &member.name),
             Node::Index(..) => match self.meaning(e) {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 _ => applied("state", e.children().into_iter().map(|c| self.at(c, Level::Any)).collect()),
             },
             Node::Call(callee, args) => self.call(*callee, args),
-            Node::Builtin(op, args) => self.builtin(*op, args),
+            Node::Builtin(Builtin::Source(_) | Builtin::Adapter(_), _) => (Level::Sum, self.chain_of(e).sequence()),
+            Node::Builtin(Builtin::Word(WordOp::Cast), args) => self.converted(e, &args[0]),
+            Node::Builtin(op, args) => match self.mutation(*op, args) {
+                Some(assignment) => (Level::Any, assignment),
+                None => self.builtin(*op, args),
+            },
             Node::Op(Op::And, ..) => self.chain(e, Op::And, Level::And, "∧"),
             Node::Op(Op::Or, ..) => self.chain(e, Op::Or, Level::Or, "∨"),
             Node::Op(op, a, b) => self.arithmetic(*op, a, b),
@@ -171,6 +192,7 @@ impl<'a> Notation<'a> {
             Node::Lambda(closure) => (Level::Any, cat([text(format!("{} ↦ ", parameters(closure))), self.body(closure, Level::Any)])),
             Node::Construct(constructor, fields, base) => self.constructed(*constructor, fields, base.as_deref()),
             Node::Tuple(es) => (Level::Atom, enclosed("⟨", separated(es.iter().map(|e| self.at(e, Level::Any)).collect(), ","), "⟩")),
+            Node::If(..) if let Some(condition) = asserted(e) => (Level::Any, cat([text("assert "), self.at(condition, Level::Any)])),
             Node::If(..) => {
                 let mut cases = vec![];
                 self.branches(e, &mut cases);
@@ -178,18 +200,15 @@ impl<'a> Notation<'a> {
             }
             Node::LetCond(..) => (Level::And, self.condition(e).0),
             Node::Match(of, arms) => by_cases(self.arms(of, arms)),
-            Node::For(repeated) => (
-                Level::Any,
-                cat([
-                    text(format!("for {} in ", pattern(&repeated.pattern))),
-                    self.at(&repeated.source, Level::Any),
-                    text(": "),
-                    self.at(&repeated.body, Level::Any),
-                ]),
-            ),
+            Node::For(repeated) => {
+                let (head, inner) = self.chain_of(&repeated.source).head(&repeated.pattern);
+                let until = repeated.until.iter().map(|until| cat([text(" until "), inner.at(until, Level::Or)]));
+                let parts = [text(format!("for {head} do")), Doc::Line, inner.at(&repeated.body, Level::Atom)];
+                (Level::Any, group(parts.into_iter().chain(until).collect()))
+            }
             Node::Block(es) => self.block(es),
             Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
-            Node::Set(place, e) => (Level::Any, cat([self.at(place, Level::Any), text(" := "), self.at(e, Level::Any)])),
+            Node::Set(place, e) => (Level::Any, self.assignment(place, e)),
         }
     }
 
@@ -210,18 +229,38 @@ impl<'a> Notation<'a> {
         }
     }
 
-    /// A block in a formula: names bound by `let` are replaced by what they stand for.
+    /// The last expression of a block whose other statements only name values, and the notation in which the names stand for these.
+    pub(super) fn substituted<'e>(&self, es: &'e [Expr]) -> Option<(Self, &'e Expr)> {
+        let ((last, before), mut inner) = (es.split_last()?, self.clone());
+        for (k, e) in before.iter().enumerate() {
+            let Node::Let(Pattern::Bind(name), value) = &e.node else { return None };
+            is_stable(name, value, &es[k + 1..]).then(|| inner.name(name, value))?;
+        }
+        Some((inner, last))
+    }
+
+    /// From now on `name` is printed as `value`.
+    pub(super) fn name(&mut self, name: &Variable, value: &Expr) {
+        let meaning = match self.meaning(value) {
+            Some(meaning @ (Meaning::State(..) | Meaning::Mailbox)) if name.name.starts_with('$') => meaning,
+            _ => Meaning::Term(self.at(value, Level::Atom).flat()),
+        };
+        self.scope.push((name.clone(), meaning));
+    }
+
+    /// A block in a formula: names bound by `let` are replaced by what they stand for, unless that changes.
     fn block(&self, es: &[Expr]) -> Formula {
         let mut inner = self.clone();
         let mut parts = vec![];
         for (k, e) in es.iter().enumerate() {
             match &e.node {
-                Node::Let(Pattern::Bind(name), value) => {
-                    let value = inner.at(value, Level::Atom).flat();
-                    inner.scope.push((name.clone(), Meaning::Term(value)));
-                }
+                Node::Let(Pattern::Bind(name), value) if is_stable(name, value, &es[k + 1..]) => inner.name(name, value),
                 _ if k + 1 == es.len() && parts.is_empty() => return inner.formula(e),
-                _ => parts.push(inner.at(e, Level::Any)),
+                _ => match inner.shown(&es[k..]) {
+                    Shown::Hidden => {}
+                    Shown::As(statement) => parts.push(statement),
+                    Shown::AsItIs => parts.push(inner.at(e, Level::Any)),
+                },
             }
         }
         (Level::Any, separated(parts, ";"))
@@ -290,6 +329,7 @@ impl<'a> Notation<'a> {
             (Builtin::Option(OptionOp::Is), [option, value]) => (term(option), "=", term(value)),
             (Set(SetOp::Contains), [set, element]) => (term(element), "∈", term(set)),
             (Set(SetOp::IsSubset), [a, b]) => (term(a), "⊆", term(b)),
+            (Builtin::Vec(VecOp::StartsWith), [whole, prefix]) => (term(prefix), "≼", term(whole)),
             (Value(ValueOp::Leq), [a, b]) => (term(a), "⊑", term(b)),
             (Mailbox(MailboxOp::IsEmpty), [mailbox]) if self.is_received(mailbox) => (text("|mb_p|"), "=", text("0")),
             (Mailbox(MailboxOp::IsEmpty) | Set(SetOp::IsEmpty) | Map(MapOp::IsEmpty), [of]) => (term(of), "=", text("∅")),
@@ -341,8 +381,21 @@ impl<'a> Notation<'a> {
     }
 }
 
+/// Whether `name` equals `value` wherever the statements `later` read it. A single assignment reads before it writes.
+pub(super) fn is_stable(name: &Variable, value: &Expr, later: &[Expr]) -> bool {
+    let is_assigned = |e: &Expr, variable: &Variable| {
+        e.any(&|e| e.node.own_effects().contains(Effects::ASSIGNS) && e.children().first().is_some_and(|place| place.mentions(variable)))
+    };
+    let changes_value = |e: &Expr| value.any(&|part| part.variable().is_some_and(|variable| is_assigned(e, variable)));
+    let is_single = |e: &Expr| !e.children().iter().any(|child| child.effects().contains(Effects::ASSIGNS));
+    let readers = &later[..later.iter().rposition(|e| e.mentions(name)).map_or(0, |k| k + 1)];
+    !value.effects().contains(Effects::ASSIGNS)
+        && readers.iter().enumerate().all(|(k, e)| !is_assigned(e, name) && (!changes_value(e) || k + 1 == readers.len() && is_single(e)))
+}
+
 /// `if a then b else c`
-fn by_cases(cases: Vec<Case<'_, '_>>) -> Formula {
+fn by_cases(mut cases: Vec<Case<'_, '_>>) -> Formula {
+    cases.pop_if(|(condition, _, body)| condition.is_none() && body.node == Node::Unit);
     let mut parts = vec![];
     for (k, (condition, inner, body)) in cases.into_iter().enumerate() {
         let body = inner.at(body, Level::Or);
@@ -425,7 +478,7 @@ pub(super) fn pattern(p: &Pattern) -> String {
     let list = |ps: Vec<String>| ps.join(", ");
     match p {
         Pattern::Wild => "_".into(),
-        Pattern::Bind(variable) => variable.name.to_string(),
+        Pattern::Bind(variable) => written(variable),
         Pattern::At(variable, p) => format!("{} = {}", variable.name, pattern(p)),
         Pattern::Nat(k) => k.to_string(),
         Pattern::Bool(b) => b.to_string(),

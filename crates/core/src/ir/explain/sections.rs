@@ -1,12 +1,12 @@
 //! The specification: communication predicates, properties, invariants by boundary, the ladder of progress, definitions.
 
-use super::calls::is_inlined;
+use super::calls::{is_constant, is_inlined, is_of_state, short_name};
 use super::formula::{Level, Notation};
 use super::layout::{Doc, cat, text};
 use super::steps::Listing;
 use super::{of_helper, of_spec, round_number};
 use crate::ir::{Boundary, SpecKind, SpecText};
-use crate::typed::{Function, Node, Typed};
+use crate::typed::{Effects, Function, Node, Typed};
 use std::collections::BTreeSet;
 
 /// The body of a function as a formula.
@@ -219,26 +219,34 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
             }
         });
     }
-    let defined: Vec<&Function> = called.into_iter().map(|index| &typed.helpers[index]).filter(|f| !is_inlined(f)).collect();
+    let defined: Vec<&Function> = called.into_iter().map(|index| &typed.helpers[index]).filter(|f| !is_inlined(typed, f)).collect();
     if defined.is_empty() {
         return;
     }
     listing.line(0, text("Definitions"));
     for f in defined {
         let params: Vec<&str> = f.params.iter().map(|param| &*param.name).collect();
+        let name = short_name(typed, f);
         let head = match params.as_slice() {
-            [_] if f.is_method() => format!("{}_p", f.name),
-            [_, rest @ ..] if f.is_method() => format!("{}_p({})", f.name, rest.join(", ")),
-            _ => format!("{}({})", f.name, params.join(", ")),
+            [] if is_constant(name) => name.to_string(),
+            [_] if is_of_state(typed, f) => format!("{name}_p"),
+            [_, rest @ ..] if is_of_state(typed, f) => format!("{name}_p({})", rest.join(", ")),
+            _ => format!("{name}({})", params.join(", ")),
         };
-        listing.line(1, cat([text(format!("{head} = ")), function_body(&of_helper(typed, f), f)]));
+        match &f.body {
+            Ok(body) if body.effects().contains(Effects::ASSIGNS) => {
+                listing.line(1, text(format!("{head}:")));
+                of_helper(typed, f).procedure(listing, 2, body);
+            }
+            _ => listing.line(1, cat([text(format!("{head} = ")), function_body(&of_helper(typed, f), f)])),
+        }
     }
     listing.blank();
 }
 
 /// The signs that a reader may not know, as far as the listing uses them.
 pub(super) fn legend(listing: &mut Listing) {
-    const SIGNS: [(&str, &str); 9] = [
+    const SIGNS: [(&str, &str); 12] = [
         ("⊥", "⊥: no value"),
         ("mb_p", "mb_p: the messages that p received in this round, by sender; dom(mb_p) ⊆ HO(p)"),
         ("⁰", "x⁰: the value at the start"),
@@ -247,6 +255,9 @@ pub(super) fn legend(listing: &mut Listing) {
         ("choose(", "choose(S): an arbitrary element of S, chosen anew each time; ⊥ if S is empty"),
         ("K(<r)", "K(<r): the processes that all processes heard in every earlier round"),
         ("∈ K\n", "K: the kernel of this round, ∩ HO(p)"),
+        ("Seq(", "Seq(S): the finite sequences over S; positions start at 0, and s[a..b] ends before b"),
+        (" ++ ", "s ++ t: the concatenation"),
+        ("≼", "s ≼ t: s is a prefix of t"),
         ("state_", "state_p: all variables of p"),
     ];
     let known: Vec<&str> = SIGNS.iter().filter(|(sign, _)| listing.out.contains(sign)).map(|(_, what)| *what).collect();

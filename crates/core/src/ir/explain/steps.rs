@@ -7,11 +7,13 @@
 //!     x_p := v
 //! ```
 
+use super::expansions::Shown;
 use super::formula::{Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol};
-use super::layout::{Doc, cat, group, infix, text, words};
+use super::layout::{Doc, cat, group, infix, separated, text, words};
+use super::sequences::asserted;
 use super::{INDENT, WIDTH};
 use crate::ir::Op;
-use crate::typed::{Arm, Builtin, Constructor, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node, Pattern, SetOp};
+use crate::typed::{Arm, Builtin, Constructor, Effects, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node, Pattern, SetOp};
 
 /// Lines of text, each no wider than [`WIDTH`] where it can be broken.
 #[derive(Default)]
@@ -223,8 +225,17 @@ impl<'a> Notation<'a> {
             Node::Unit => {}
             Node::Block(es) => {
                 let scope = self.scope.len();
-                es.iter().for_each(|e| self.statement(listing, indent, e));
+                self.statements(listing, indent, es, es.len());
                 self.scope.truncate(scope);
+            }
+            Node::If(..) if asserted(e).is_some() => listing.line(indent, self.at(e, Level::Any)),
+            Node::For(repeated) => {
+                let (head, mut inner) = self.chain_of(&repeated.source).head(&repeated.pattern);
+                listing.line(indent, text(format!("for {head} do")));
+                inner.statement(listing, indent + 1, &repeated.body);
+                if let Some(until) = &repeated.until {
+                    listing.line(indent + 1, cat([text("leave the loop if "), inner.at(until, Level::Any)]));
+                }
             }
             Node::If(..) => {
                 let mut cases = vec![];
@@ -239,8 +250,6 @@ impl<'a> Notation<'a> {
                 listing.line(indent, cat([text(format!("let {} := ", pattern(p))), self.at(value, Level::Any)]));
                 self.scope.extend(Meaning::by_name(p));
             }
-            Node::Set(place, value) => listing.line(indent, cat([self.at(place, Level::Any), text(" := "), self.at(value, Level::Any)])),
-            Node::Builtin(op, args) => listing.line(indent, self.mutation(*op, args).unwrap_or_else(|| self.at(e, Level::Any))),
             Node::Construct(Constructor::Struct(_), fields, base) => {
                 for (member, value) in fields {
                     listing.line(indent, cat([text(format!("{}_p := ", symbol(&member.name))), self.at(value, Level::Any)]));
@@ -253,9 +262,36 @@ impl<'a> Notation<'a> {
         }
     }
 
+    /// Prints the first `count` statements of a block.
+    fn statements(&mut self, listing: &mut Listing, indent: usize, es: &[Expr], count: usize) {
+        for k in 0..count {
+            match self.shown(&es[k..]) {
+                Shown::Hidden => {}
+                Shown::As(statement) => listing.line(indent, statement),
+                Shown::AsItIs => self.statement(listing, indent, &es[k]),
+            }
+        }
+    }
+
+    /// Prints the body of a helper as statements that end with its result.
+    pub(super) fn procedure(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
+        match &e.node {
+            Node::Block(es) if let Some((last, first)) = es.split_last() => {
+                self.statements(listing, indent, es, first.len());
+                self.procedure(listing, indent, last);
+            }
+            // A helper with `&mut` parameters returns its result and their new values.
+            Node::Tuple(parts) if let [Expr { node: Node::Unit, .. }, changed @ ..] = parts.as_slice() => {
+                let changed = changed.iter().map(|e| self.at(e, Level::Any)).collect();
+                listing.line(indent, cat([text("return "), separated(changed, ",")]));
+            }
+            _ => listing.line(indent, cat([text("return "), self.at(e, Level::Any)])),
+        }
+    }
+
     /// An operation that changes a set or a map, as an assignment.
-    fn mutation(&self, op: Builtin, args: &[Expr]) -> Option<Doc> {
-        let (place, args) = args.split_first()?;
+    pub(super) fn mutation(&self, op: Builtin, args: &[Expr]) -> Option<Doc> {
+        let (place, args) = args.split_first().filter(|_| op.effects().contains(Effects::ASSIGNS))?;
         let (place, term) = (self.at(place, Level::Sum).flat(), |e: &Expr| self.at(e, Level::Any).flat());
         Some(text(match (op, args) {
             (Builtin::Map(MapOp::Insert), [key, value]) => format!("{place}({}) := {}", term(key), term(value)),
@@ -279,7 +315,7 @@ impl<'a> Notation<'a> {
             }
             Node::Block(es) => match es.split_last() {
                 Some((last, first)) => {
-                    first.iter().for_each(|e| self.statement(listing, indent, e));
+                    self.statements(listing, indent, es, first.len());
                     self.sending(listing, indent, last);
                 }
                 None => listing.line(indent, text("send nothing")),
