@@ -79,7 +79,9 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
         });
         let is_first = out.is_empty();
         out.extend(local.unwrap_or_else(|| {
-            let unless = unless(part).filter(|(_, body)| is_first || !is_partial(body)).map(|(vars, body)| (compile(&vars, body), footprint(&vars, body)));
+            let unless = unless(part)
+                .filter(|(_, body)| is_first || !is_partial(body))
+                .map(|(vars, body)| (compile(&vars, body), footprint(&vars, body)));
             vec![Conjunct {
                 reads: Reads::Whole,
                 body: compile(&[], part),

@@ -9,8 +9,8 @@
 use crate::text::may_panic;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
-    AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp, Ty,
-    Typed, ValueOp, WordOp,
+    AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp,
+    Ty, Typed, ValueOp, WordOp,
 };
 use std::collections::BTreeSet;
 

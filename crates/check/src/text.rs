@@ -197,7 +197,10 @@ fn may_overflow(e: &Expr) -> bool {
 /// Whether a process may count without a practical bound: it calculates in 32 bits or more.
 fn counts_in_wide_integers(typed: &Typed) -> bool {
     let calculates = |e: &Expr| {
-        matches!(e.node, Node::Op(Op::Add | Op::Sub | Op::Mul, ..) | Node::Builtin(Builtin::Word(_) | Builtin::Consumer(ConsumerOp::Sum), _))
+        matches!(
+            e.node,
+            Node::Op(Op::Add | Op::Sub | Op::Mul, ..) | Node::Builtin(Builtin::Word(_) | Builtin::Consumer(ConsumerOp::Sum), _)
+        )
     };
     let is_wide = |sort: &Sort| matches!(sort, Sort::Word("u32" | "u64" | "i32" | "i64"));
     let grows = |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));

@@ -50,7 +50,8 @@ fn claim(formula: &str) -> String {
 
 /// The report for two processes and two rounds. Its runs replay.
 fn checked(machine: &dyn Machine, reduce: bool) -> Report {
-    let report = check(machine, &Options { n: Some(2..=2), phases: Some(2), reduce, ..Options::default() }, &|_| {}).expect("it is covered");
+    let report =
+        check(machine, &Options { n: Some(2..=2), phases: Some(2), reduce, ..Options::default() }, &|_| {}).expect("it is covered");
     report.violations.iter().for_each(|violation| violation.run.replay(machine).expect("the run replays"));
     report
 }
@@ -99,7 +100,11 @@ fn a_claim_that_panics_is_violated() {
         (claim("s.forall(|i| !s[s.coordinator()].log.is_empty() && s[i].log[0] < 2)"), true, "property"),
         (claim("s.count(|i| s[i].x == 0) == 0 || s.exists(|i| [true][s[i].x as usize])"), false, "stuck"),
         (claim("let mut k = 0; for q in s.set(|_| true) { k += s[q].log.len(); } k < 4"), true, "property"),
-        ("#[property] pub fn step(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| old[i].log[0] < 2) }".into(), true, "stuck"),
+        (
+            "#[property] pub fn step(old: &System<Self>, new: &System<Self>) -> bool { new.forall(|i| old[i].log[0] < 2) }".into(),
+            true,
+            "stuck",
+        ),
         (
             "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.uniform() }
             #[termination] pub fn ends(s: &System<Self>) -> bool { s.forall(|i| s[i].log[0] < 2) }"
@@ -123,7 +128,11 @@ fn a_guard_in_a_predicate_stays_before_its_index() {
 #[test]
 fn sequences_are_inputs_up_to_a_stated_length() {
     for (input, violated, is_noted) in [("Vec<bool>", 1, true), ("[bool; 2]", 1, false), ("[bool; 3]", 0, false)] {
-        let algorithm = read_with((input, "if input.iter().filter(|b| **b).count() == 2 { input.len() as u8 } else { 0 }"), "", &claim("s.forall(|i| s[i].x != 2)"));
+        let algorithm = read_with(
+            (input, "if input.iter().filter(|b| **b).count() == 2 { input.len() as u8 } else { 0 }"),
+            "",
+            &claim("s.forall(|i| s[i].x != 2)"),
+        );
         let report = checked(&Program::new(&algorithm).expect("its types fit"), true);
         let noted = report.notes.iter().any(|note| note.starts_with("a `Vec` in inputs has a length of at most 2"));
         assert_eq!((report.violations.len(), noted), (violated, is_noted), "{input}");

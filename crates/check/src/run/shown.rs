@@ -103,9 +103,7 @@ fn last_step(
     (spec, wanted): (usize, bool),
 ) -> Result<Vec<u32>, CheckError> {
     let firsts = &explored.firsts;
-    let fits = |stepper: &Stepper<'_>, next: &[u32]| {
-        (evaluated(stepper, spec, (row, Some(next)), firsts) == Ok(true)) == wanted
-    };
+    let fits = |stepper: &Stepper<'_>, next: &[u32]| (evaluated(stepper, spec, (row, Some(next)), firsts) == Ok(true)) == wanted;
     let mut target = target.to_vec();
     stepper.canonical(&mut target).map_err(stuck)?;
     let next = extend(stepper, explored, &phases.any, run, row, &target, false)?;
@@ -182,7 +180,8 @@ pub(super) fn show_found(
             if !is_panic(&why) {
                 return Err(CheckError::Stuck { function, why });
             }
-            let explanation = format!("`{function}` has no result {}: {why}", if next.is_some() { "for the last step" } else { "at the end" });
+            let explanation =
+                format!("`{function}` has no result {}: {why}", if next.is_some() { "for the last step" } else { "at the end" });
             (function, "stuck", explanation)
         }
         Broken::Spec(spec) => {

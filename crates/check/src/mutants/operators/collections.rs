@@ -80,7 +80,9 @@ fn positions(op: Operation) -> &'static [(usize, &'static str)] {
         Operation::Primitive(Builtin::Vec(VecOp::Slice)) | Operation::Derived(Derived::Vec(StdVec::GetSlice | StdVec::Drain)) => {
             &[(1, "start"), (2, "end")]
         }
-        Operation::Derived(Derived::Vec(StdVec::SliceFrom | StdVec::GetSliceFrom | StdVec::DrainFrom | StdVec::SplitOff)) => &[(1, "start")],
+        Operation::Derived(Derived::Vec(StdVec::SliceFrom | StdVec::GetSliceFrom | StdVec::DrainFrom | StdVec::SplitOff)) => {
+            &[(1, "start")]
+        }
         Operation::Primitive(Builtin::Adapter(AdapterOp::Take | AdapterOp::Skip)) | Operation::Derived(Derived::Vec(StdVec::Truncate)) => {
             &[(1, "length")]
         }

@@ -65,8 +65,12 @@ impl<'a> Chain<'a> {
 
     fn names(&self, pattern: &Pattern, item: &Item) -> Names {
         match (pattern, item) {
-            (Pattern::Tuple(patterns), Item::Tuple(parts)) => patterns.iter().zip(parts).flat_map(|(p, part)| self.names(p, part)).collect(),
-            (Pattern::Bind(variable), Item::Tuple(parts)) => vec![(variable.clone(), Meaning::Message(parts.iter().map(Item::text).collect()))],
+            (Pattern::Tuple(patterns), Item::Tuple(parts)) => {
+                patterns.iter().zip(parts).flat_map(|(p, part)| self.names(p, part)).collect()
+            }
+            (Pattern::Bind(variable), Item::Tuple(parts)) => {
+                vec![(variable.clone(), Meaning::Message(parts.iter().map(Item::text).collect()))]
+            }
             _ => self.inner.matching(pattern, &item.text()).1,
         }
     }
@@ -128,7 +132,10 @@ impl<'a> Chain<'a> {
     fn count(mut self) -> Formula {
         // Senders and the numbers of a range are distinct, so they form a set.
         let counted = match self.generators.as_slice() {
-            [only] if let Some((variable, range)) = only.split_once(" ∈ ") && (range == "dom(mb_p)" || is_interval(range)) => {
+            [only]
+                if let Some((variable, range)) = only.split_once(" ∈ ")
+                    && (range == "dom(mb_p)" || is_interval(range)) =>
+            {
                 self.item = Item::Term(variable.into());
                 self.listed("{", "}")
             }
