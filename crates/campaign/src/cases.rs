@@ -3,6 +3,7 @@
 use crate::dice::Dice;
 use crate::generate::generate;
 use crate::mutate::mutate;
+use crate::ordinary;
 use crate::reading::read;
 use crate::sieve::sieve;
 use heardof_core::ir::Algorithm;
@@ -13,6 +14,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default, Debug)]
 pub struct Sources {
     texts: Vec<(PathBuf, String)>,
+    is_only_ordinary: bool,
 }
 
 /// A text, and where it comes from.
@@ -70,10 +72,14 @@ impl Sources {
         sources.texts.sort();
         Ok(sources)
     }
+    /// Only sources in [`ordinary`] Rust. Otherwise one seed in three has such a source.
+    pub fn ordinary() -> Sources {
+        Sources { texts: vec![], is_only_ordinary: true }
+    }
     fn readable(texts: impl IntoIterator<Item = (PathBuf, String)>) -> Sources {
         let mut texts: Vec<_> = texts.into_iter().filter(|(_, text)| read(text).is_ok()).collect();
         texts.sort();
-        Sources { texts }
+        Sources { texts, is_only_ordinary: false }
     }
     /// The next texts to judge together, taken from the front of `seeds`; none when these are used up.
     pub fn batch(&self, seeds: &mut Range<u64>) -> Vec<Drawn> {
@@ -86,6 +92,9 @@ impl Sources {
     }
     /// The text with this number; none where what was drawn cannot be read.
     pub fn case(&self, seed: u64) -> Option<Case> {
+        if self.is_only_ordinary || seed % 3 == 2 {
+            return Some(Case { of: None, text: ordinary::source(seed) });
+        }
         let dice = &mut Dice::new(seed);
         // They have more conditions than texts that are made up, and take most of the time all the same.
         if !self.texts.is_empty() && dice.percent(12) {

@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, reduce, reduced, shrink};
+use heardof_campaign::{Source, ordinary, reduce, reduced, shrink};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -35,6 +35,9 @@ pub enum Command {
         /// The number of algorithms in one run of rustc.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
         batch: u64,
+        /// Use algorithms with collections, loops and methods, instead of those from the table of operations.
+        #[arg(long)]
+        ordinary: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -83,7 +86,10 @@ pub struct Common {
 impl Command {
     pub fn run(self) -> Result<ExitCode, Failure> {
         let report = match self {
-            Command::Compile { files, cases, batch, common } if files.is_empty() => compile(Report::new(common), cases, batch)?,
+            Command::Compile { files, cases, batch, ordinary: true, common } if files.is_empty() => {
+                compile_ordinary(Report::new(common), cases, batch)?
+            }
+            Command::Compile { files, cases, batch, common, .. } if files.is_empty() => compile(Report::new(common), cases, batch)?,
             Command::Compile { files, common, .. } => compile_files(Report::new(common), &files)?,
             Command::Rewrite { cases, prove_every, common } => rewrite(Report::new(common), cases, prove_every)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
@@ -203,6 +209,28 @@ fn compile(mut report: Report, cases: u64, batch: u64) -> Result<Report, Failure
             report
                 .show(&format!("compile_{seed}.rs"), &reduce(source, REDUCTION_BATCH, &report.reduction_deadline(), &mut first_showing))?;
             println!("reproduce: {COMMAND} compile --seed {seed} --cases 1, or {COMMAND} compile FILE\n");
+        }
+        report.progress(seeds.end - 1, cases);
+    }
+    Ok(report)
+}
+
+fn compile_ordinary(mut report: Report, cases: u64, batch: u64) -> Result<Report, Failure> {
+    let (compiler, all) = (Compiler::new()?, report.seeds(cases));
+    for first in all.clone().step_by(usize::try_from(batch)?) {
+        let seeds = first..first.saturating_add(batch).min(all.end);
+        let sources: Vec<String> = seeds.clone().map(ordinary::source).collect();
+        for ((seed, source), outcome) in seeds.clone().zip(&sources).zip(compiled::compare(&compiler, &sources)?) {
+            if report.options.print {
+                println!("// seed {seed}: {outcome:?}\n{source}");
+            }
+            if let Outcome::BothRefuse(error) = &outcome {
+                println!("seed {seed}: rustc refuses: {error}");
+            }
+            if report.outcome(&format!("seed {seed}"), &outcome).is_some() {
+                report.show(&format!("ordinary_{seed}.rs"), source)?;
+                println!("reproduce: {COMMAND} compile --ordinary --seed {seed} --cases 1\n");
+            }
         }
         report.progress(seeds.end - 1, cases);
     }

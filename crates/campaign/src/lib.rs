@@ -12,6 +12,8 @@
 //!
 //! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of both kinds.
 //!
+//! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third and fourth campaign also use those.
+//!
 //! Example: `cargo run --release -p heardof-campaign -- compile --seed 7 --cases 1 --print` shows the source of seed 7 and its outcome.
 
 #![forbid(unsafe_code)]
@@ -23,6 +25,7 @@ pub mod generate;
 mod mistake;
 mod mutate;
 pub mod oracle;
+pub mod ordinary;
 mod panics;
 mod places;
 pub mod reading;

@@ -55,6 +55,9 @@ struct Arguments {
     /// Folders with algorithms to mutate, instead of those of this project.
     #[arg(long)]
     from: Vec<PathBuf>,
+    /// Use only algorithms with collections, loops and methods.
+    #[arg(long, conflicts_with = "from")]
+    ordinary: bool,
     /// The folder for shrunk algorithms that expose a fault.
     #[arg(long, default_value = "target/campaign")]
     keep: PathBuf,
@@ -120,7 +123,11 @@ impl Campaign {
 
     fn random(&mut self, started: Stopwatch) -> Result<(), String> {
         let folders = &self.arguments.from;
-        let sources = if folders.is_empty() { Sources::of_the_project() } else { Sources::of(folders) };
+        let sources = match folders.as_slice() {
+            [] if self.arguments.ordinary => Ok(Sources::ordinary()),
+            [] => Sources::of_the_project(),
+            _ => Sources::of(folders),
+        };
         let sources = sources.map_err(|error| format!("{folders:?}: {error}"))?;
         let (first, limit) = (self.arguments.seed, Duration::from_secs(60 * self.arguments.minutes));
         let mut seeds = first..self.arguments.cases.map_or(u64::MAX, |cases| first.saturating_add(cases));

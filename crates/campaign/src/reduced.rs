@@ -5,6 +5,7 @@
 
 use crate::dice::Dice;
 use crate::generate::with_patterns;
+use crate::ordinary;
 use crate::panics::guarded;
 use crate::reading::read;
 use crate::synthesize::{Profile, synthesize};
@@ -27,9 +28,13 @@ pub struct Compared {
     pub runs: usize,
 }
 
-/// The algorithm of a seed: mostly one with claims that aim at the caches, else one from the table of operations.
+/// The algorithm of a seed: one with claims that aim at the caches, one in ordinary Rust, or one from the table of operations.
 pub fn source(seed: u64) -> String {
-    if seed % 4 == 3 { synthesize(seed, Profile::Checkable).0.to_string() } else { with_patterns(&mut Dice::new(seed)) }
+    match seed % 4 {
+        2 => ordinary::source(seed),
+        3 => synthesize(seed, Profile::Checkable).0.to_string(),
+        _ => with_patterns(&mut Dice::new(seed)),
+    }
 }
 
 /// Compares the results for n = 1..3, as far as they are within the limits. Nothing is compared if the source is refused.

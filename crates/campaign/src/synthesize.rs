@@ -16,7 +16,7 @@ use crate::tree::{
     Binding, DataType, Integer, Item, Kind, Node, Part, Role, STATE_NAME, Slot, Source, Symbol, Ty, Variant, code, separated,
 };
 use expression::Inference::Expected;
-use heardof_builtins::{Builtin, Effects};
+use heardof_builtins::{Builtin, Effects, Owner};
 use scope::Scope;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -35,10 +35,15 @@ pub const SEEDS_FOR_ALL_OPERATIONS: u64 = 24;
 /// How often a seed is redrawn until it uses the operations that are assigned to it.
 const MAX_ATTEMPTS: usize = 500;
 
+/// The operations that this generator calls. The others are in the grammar of [`crate::ordinary`].
+pub fn operations() -> impl Iterator<Item = Builtin> {
+    let is_ordinary = |owner| matches!(owner, Owner::Word | Owner::New | Owner::Vec | Owner::Adapter | Owner::Consumer);
+    Builtin::ALL.iter().copied().filter(move |operation| operation.is_public() && !is_ordinary(operation.owner()))
+}
+
 /// The algorithm of a seed, and the operations that were drawn for it.
 pub fn synthesize(seed: u64, profile: Profile) -> (Source, BTreeSet<Builtin>) {
-    let public = Builtin::ALL.iter().copied().filter(|operation| operation.is_public());
-    let assigned = public.skip((seed % SEEDS_FOR_ALL_OPERATIONS) as usize).step_by(SEEDS_FOR_ALL_OPERATIONS as usize);
+    let assigned = operations().skip((seed % SEEDS_FOR_ALL_OPERATIONS) as usize).step_by(SEEDS_FOR_ALL_OPERATIONS as usize);
     let wanted: BTreeSet<Builtin> = if profile == Profile::Broad { assigned.collect() } else { BTreeSet::new() };
     let mut generator = Generator::run(Dice::new(seed), profile, &wanted);
     for _ in 1..MAX_ATTEMPTS {

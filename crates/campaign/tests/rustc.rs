@@ -1,8 +1,7 @@
 //! A short seeded run of the comparison with rustc.
 
-use heardof_builtins::Builtin;
 use heardof_campaign::compiled::{Compiler, Disagreement, Outcome, compare, source};
-use heardof_campaign::synthesize::{Profile, SEEDS_FOR_ALL_OPERATIONS, synthesize};
+use heardof_campaign::synthesize::{Profile, SEEDS_FOR_ALL_OPERATIONS, operations, synthesize};
 use std::collections::BTreeSet;
 
 const SEEDS: std::ops::Range<u64> = 0..2 * SEEDS_FOR_ALL_OPERATIONS;
@@ -54,6 +53,6 @@ fn the_evaluator_agrees_with_rustc_on_every_operation() {
             compared.extend(synthesize(seed, Profile::Broad).1);
         }
     }
-    let missing: Vec<_> = Builtin::ALL.iter().filter(|operation| operation.is_public() && !compared.contains(operation)).collect();
+    let missing: Vec<_> = operations().filter(|operation| !compared.contains(operation)).collect();
     assert!(missing.is_empty(), "no algorithm that both accept uses {missing:?}: {random:#?}");
 }

@@ -186,6 +186,9 @@ impl Sampler<'_> {
     fn datum(&mut self, sort: &Sort) -> Datum {
         let count = self.dice.below(4);
         match sort {
+            _ if let Some(element) = sort.as_sequence() => {
+                Datum::sequence((0..sort.array_len().unwrap_or(count)).map(|_| self.datum(element)).collect())
+            }
             Sort::Unit => Datum::Unit,
             Sort::Bool => Datum::Bool(self.dice.percent(50)),
             Sort::Nat | Sort::Word(_) => {

@@ -138,9 +138,9 @@ impl Generator {
 
     fn choose(&mut self, scope: &Scope, goal: &Ty, admits: &dyn Fn(Builtin) -> bool) -> Option<Instance> {
         let mut candidates = vec![];
-        for &operation in Builtin::ALL {
+        for operation in super::operations() {
             let row = operation.signature();
-            if !admits(operation) || !operation.is_public() || row.effects.intersects(Effects::ASSIGNS | PLACED) {
+            if !admits(operation) || row.effects.intersects(Effects::ASSIGNS | PLACED) {
                 continue;
             }
             let adapted = match (row.result, goal) {
@@ -320,6 +320,7 @@ impl Generator {
             Type::Unit => Ty::Unit,
             Type::Bool => Ty::Bool,
             Type::Usize => Ty::USIZE,
+            Type::U32 | Type::Seq(_) | Type::Iter(_) | Type::Pair(..) | Type::BTreeSet(_) | Type::BTreeMap(..) => return None,
             Type::Pid => Ty::Pid,
             Type::Phase => Ty::Phase,
             Type::State => self.state.clone(),

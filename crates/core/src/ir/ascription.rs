@@ -78,11 +78,6 @@ fn around(e: &Expr) -> impl Iterator<Item = (Ascription<'_>, Pos)> {
     layers.filter_map(|e| Some((Ascription::of(&e.node)?.0, e.at)))
 }
 
-/// The place of an argument that is a mutable reference to the state or to a part of it.
-pub(crate) fn mutable_reference(argument: &Expr) -> Option<Pos> {
-    around(argument).find(|(mark, _)| matches!(mark.written, ".&mut" | ".&mut-part")).map(|(_, at)| at)
-}
-
 /// Whether a call may change this operand.
 pub(crate) fn is_changeable(operand: &Expr) -> bool {
     around(operand).any(|(mark, _)| mark.written == ".&mut")
