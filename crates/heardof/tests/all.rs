@@ -4,8 +4,10 @@
 mod ben_or;
 mod compile_fail;
 mod describe;
+mod drafts;
 #[path = "pass/flood_min.rs"]
 mod flood_min;
+mod items;
 #[path = "pass/k_set.rs"]
 mod k_set;
 #[path = "pass/last_voting.rs"]
