@@ -27,7 +27,7 @@ fn compared(compiled: &dyn Machine, source: &str, phases: usize) -> Vec<String> 
     let of_file = report(&file);
     assert_eq!(of_file, report(compiled));
     assert!(!of_file.figures.is_empty(), "nothing was explored");
-    of_file.violations.into_iter().map(|violation| violation.name).collect()
+    of_file.violations.into_iter().map(|violation| violation.property).collect()
 }
 
 /// A module and a test for each draft: its state, the number of phases, and what is violated.

@@ -155,18 +155,24 @@ impl Collector<'_> {
         self.found.complete_patterns.extend(all_fields.map(|count| (path.clone(), count)));
     }
 
+    /// The integer type at the start of `u64::MAX` or `u64::from`.
+    fn integer(&mut self, path: &Path) {
+        self.found.types.push(names::parent(path));
+        self.found.suffixes.push(path.segments[0].ident.clone());
+    }
+
     /// A path that is a value or a function.
     fn path(&mut self, e: &syn::ExprPath) {
         match (names::standard(e), classify(e)) {
             (Some(Standard::Function(name)), _) => self.found.standard.push((names::without_arguments(&e.path), name)),
-            (Some(Standard::OfInteger(..)), _) => {
-                self.found.types.push(names::parent(&e.path));
-                self.found.suffixes.push(e.path.segments[0].ident.clone());
-            }
+            (Some(Standard::OfInteger(..)), _) => self.integer(&e.path),
             (Some(Standard::Default), Name::Associated(owner, _)) if owner != "Default" => {
                 self.found.defaulted.push(names::parent(&e.path))
             }
             (Some(Standard::Default), Name::Associated(..)) => self.found.standard.push((e.path.clone(), "default::Default::default")),
+            (_, Name::Constant(_)) if e.path.segments.len() == 2 && INTEGERS.iter().any(|name| e.path.segments[0].ident == name) => {
+                self.integer(&e.path);
+            }
             (_, Name::Some | Name::None | Name::Variant(_) | Name::Struct(_)) => self.constructor(&e.path),
             (_, Name::Own(_)) => self.found.associated.extend(e.path.segments.last().map(|s| s.ident.clone())),
             _ => {}
@@ -202,6 +208,13 @@ impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_expr(&mut self, e: &'ast Expr) {
         match e {
             Expr::Path(path) if !self.is_parameter(&path.path) => self.path(path),
+            Expr::Call(syn::ExprCall { func, .. })
+                if let Expr::Path(f) = &**func
+                    && f.path.segments.len() == 1
+                    && matches!(classify(f), Name::Constant(_)) =>
+            {
+                self.constructor(&f.path);
+            }
             Expr::Struct(e) => self.constructor(&e.path),
             Expr::MethodCall(e) => self.found.methods.push((e.method.clone(), e.args.len())),
             Expr::Let(e) => {

@@ -99,12 +99,12 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
     fits
 }
 
-/// A function of the user must not be called like one of the language, nor a method like one that every value has: the text could not
-/// tell them apart.
+/// A function of the user must not be called like one of the language, nor a method of a specification like one of the language's
+/// own types: the text could not tell them apart.
 pub fn free_name(ident: &Ident, method: bool, errors: &mut Errors) {
     let name = ident.unraw().to_string();
     let taken = match method {
-        true => ["min", "max", "join", "leq"].iter().chain(builtins::ERASED).any(|taken| *taken == name),
+        true => builtins::is_reserved_method(&name) || builtins::ERASED.contains(&name.as_str()),
         false => builtins::function(&name).is_some(),
     };
     if taken {
@@ -114,7 +114,7 @@ pub fn free_name(ident: &Ident, method: bool, errors: &mut Errors) {
 
 /// Reports a function of a `#[pure] impl` if a call of it could be taken, by rustc or by the text, for one of a standard trait.
 pub(crate) fn member_name(sig: &Signature, errors: &mut Errors) {
-    const OF_EVERY_VALUE: [&str; 9] = ["min", "max", "clamp", "into", "try_into", "to_owned", "clone_from", "borrow_mut", "expect"];
+    const OF_EVERY_VALUE: [&str; 8] = ["min", "max", "clamp", "into", "try_into", "clone_from", "borrow_mut", "expect"];
     const COMPARISONS: [&str; 8] = ["eq", "ne", "lt", "le", "gt", "ge", "cmp", "partial_cmp"];
     let name = sig.ident.unraw().to_string();
     if name == "default" {

@@ -46,6 +46,8 @@ impl Lower<'_> {
             }
             Name::Variant(name) => list("variant", at, [name, self.positional(&e.args)]),
             Name::Struct(name) => list("struct", at, [name, self.positional(&e.args)]),
+            // A constant cannot be called.
+            Name::Constant(name) if path.path.segments.len() == 1 => list("struct", at, [name, self.positional(&e.args)]),
             Name::Builtin(name) => self.builtin_call(e, path, &name),
             Name::Own(name) => self.own_call(e, path, &name),
             Name::Helper(_) => self.helper_call(e, path),
@@ -79,7 +81,7 @@ impl Lower<'_> {
 
     fn builtin_call(&mut self, e: &ExprCall, path: &ExprPath, name: &str) -> String {
         self.rely_on(&path.path, name);
-        let shape = names::shape(name).unwrap_or_default();
+        let shape = builtins::function(name).unwrap_or_default();
         let parts = match (shape, e.args.first().map(strip)) {
             ("[..]", Some(Expr::Array(array))) if e.args.len() == 1 => array.elems.iter().map(|e| self.value(e)).collect(),
             ("[..]", _) => {

@@ -12,7 +12,6 @@
 
 use super::builtins;
 use super::types::INTEGERS;
-use heardof_builtins::{Builtin, Derived, Parameter};
 use quote::format_ident;
 use syn::ext::IdentExt;
 use syn::{ExprPath, Ident, Path, PathArguments, Type};
@@ -119,17 +118,6 @@ pub fn visible_path(hidden: &Path) -> Path {
     path
 }
 
-/// The way to call a function of the language, such as `Vec::new`.
-pub fn shape(name: &str) -> Option<&'static str> {
-    let row = || Builtin::function(name).map(Builtin::signature).or_else(|| Derived::function(name).map(Derived::signature));
-    builtins::function(name).or_else(|| match row()?.parameters {
-        [] => Some(""),
-        [Parameter::Arg(_)] => Some("e"),
-        [Parameter::Array(_)] => Some("[..]"),
-        _ => None,
-    })
-}
-
 /// A function of the standard library that the subset knows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Standard {
@@ -208,7 +196,7 @@ pub fn classify(e: &ExprPath) -> Name {
         [name] => single(name),
         [.., owner, name] if owner == "Option" && name == "Some" => Name::Some,
         [.., owner, name] if owner == "Option" && name == "None" => Name::None,
-        [.., owner, name] if shape(&format!("{owner}::{name}")).is_some() => Name::Builtin(format!("{owner}::{name}")),
+        [.., owner, name] if builtins::function(&format!("{owner}::{name}")).is_some() => Name::Builtin(format!("{owner}::{name}")),
         [.., name] if language && builtins::function(name).is_some() => Name::Builtin(name.clone()),
         [owner, name] if owner == "Self" => Name::Own(name.clone()),
         [.., owner, name] if camel(owner) && camel(name) => Name::Variant(format!("{owner}::{name}")),
