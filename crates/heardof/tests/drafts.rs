@@ -46,7 +46,7 @@ macro_rules! drafts {
 
 drafts! {
     abd: abd::Abd, 1, [];
-    chain: chain::Chain, 3, [];
+    chain: chain::Chain, 2, [];
     flexible_paxos: flexible_paxos::FlexiblePaxos<u64>, 2, [];
     mongo_reconfig: mongo_reconfig::Mongo, 1, [];
     multi_paxos: multi_paxos::MultiPaxos<u64>, 2, [];

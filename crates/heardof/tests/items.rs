@@ -1,14 +1,13 @@
 //! Methods, constants, defaults and imported names mean the same in a file and in a compiled crate, or are refused with a way out.
 
-#[path = "pass/items.rs"]
-mod all;
+mod every_kind;
 
 use crate::drafts::{read, violated};
 use heardof::core::describe;
 
 #[test]
 fn every_item_means_what_rustc_says() {
-    assert_eq!(violated::<all::Items<u64>>(include_str!("pass/items.rs"), 4), ["never_done"]);
+    assert_eq!(violated::<every_kind::Items<u64>>(include_str!("items/every_kind.rs"), 4), ["never_done"]);
 }
 
 /// The tokens of an algorithm `P` with a field `x`, these items, and this body of `update`, passed to the macro `$then`.
@@ -92,6 +91,7 @@ fn a_file_is_told_what_to_write() {
         ("impl P { const K: u8 = 1; const MOST: u8 = 1; }", "p.x = P::MOST;", "write `#[pure]` above `impl P`"),
         ("impl P { fn step(&mut self) {} }", "p.step();", "write `#[pure]` above `impl P`"),
         ("use std::cmp::min;", "p.x = min(p.x, 1);", "write `#[pure]` above `use std::cmp::min`"),
+        ("type Small = u8;", "p.x = Small::MAX;", "write `u8::MAX`"),
         ("#[pure] const few: u8 = 1;", "", "write `FEW`"),
         ("#[pure] const AA: u8 = BB; #[pure] const BB: u8 = AA;", "p.x = AA;", "recursion"),
         ("#[pure] impl P { fn a(&self) {} } #[pure] impl P { fn b(&self) {} }", "", "move the methods into one of them"),

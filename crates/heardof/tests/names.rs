@@ -149,7 +149,7 @@ algorithm!(
     {
         #[property]
         fn f(_: &System<Self>) -> bool {
-            let k: Small = 200;
+            let k: self::Small = 200;
             k + 1 > 0
         }
     }

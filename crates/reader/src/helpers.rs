@@ -6,7 +6,9 @@ use crate::attributes::meant;
 use crate::items::{Content, Entry};
 use crate::names::{everything, item_at, item_of, last, name_of};
 use crate::paths::{last_name, owner};
+use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
+use heardof_core::Sort;
 use heardof_syntax::lower::{builtins, visible_path};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
@@ -130,7 +132,11 @@ fn of_item(world: &World<'_>, id: Id, name: &str) -> Option<(String, String)> {
 fn of_member(world: &World<'_>, module: usize, path: &Path, name: &str, found: Option<Found>) -> Option<(String, String)> {
     let (ty, written) = (item_at(world, module, path), last_name(path));
     let Some(ty) = ty.filter(|ty| matches!(world.entry(*ty).content, Content::Type(_))) else {
-        return Some((format!("`{written}` is not a struct or an enum of yours"), format!("write a `#[pure] fn {name}(..)`")));
+        let help = match world.quietly(|| world.named(path, &Scope { module, ..Scope::default() })) {
+            Some(sort @ (Sort::Nat | Sort::Word(_))) => format!("write `{sort}::{name}`"),
+            _ => "write the name of the type itself, or a `#[pure] fn`".to_string(),
+        };
+        return Some((format!("`{written}` is not a struct or an enum of yours"), help));
     };
     let declared = name_of(world, ty);
     let is_variant = matches!(&world.entry(ty).content, Content::Type(item) if item.variants.iter().any(|variant| variant == name));

@@ -143,7 +143,7 @@ impl Exchange {
 impl<V: Value> Round<Items<V>> for Exchange {
     type Message = u64;
     fn send(p: &Items<V>, _: &Context) -> Outbox<u64> {
-        broadcast(max(p.last() % 3, Small::default() as u64))
+        broadcast(max(p.last() % 3, u8::default() as u64))
     }
     fn update(p: &mut Items<V>, mailbox: &Mailbox<u64>, ctx: &Context) {
         if let Some(m) = mailbox.max()
