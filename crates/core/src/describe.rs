@@ -391,6 +391,7 @@ fn resolved(mut algorithm: Algorithm, offered: &[String], declarations: &Declara
     pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(&algorithm)?;
     imported::qualify(&mut algorithm)?;
+    members::spell_out_sequences(&mut algorithm)?;
     members::keep_called(&mut algorithm, offered)?;
     let resolution = ir::sorts::resolve(&algorithm).map_err(DescribeError::Sort)?;
     pool::no_cycles(&algorithm.functions, &|e| members::called(&resolution, e))?;

@@ -92,6 +92,8 @@ fn a_file_is_told_what_to_write() {
         ("impl P { fn step(&mut self) {} }", "p.step();", "write `#[pure]` above `impl P`"),
         ("use std::cmp::min;", "p.x = min(p.x, 1);", "write `#[pure]` above `use std::cmp::min`"),
         ("type Small = u8;", "p.x = Small::MAX;", "write `u8::MAX`"),
+        ("#[derive(Data)] struct A<T>(T); #[pure] impl A<u8> {}", "", "a type parameter of its own"),
+        ("", "let a: [u8; 2] = Default::default(); p.x = a[0];", "write the value"),
         ("#[pure] const few: u8 = 1;", "", "write `FEW`"),
         ("#[pure] const AA: u8 = BB; #[pure] const BB: u8 = AA;", "p.x = AA;", "recursion"),
         ("#[pure] impl P { fn a(&self) {} } #[pure] impl P { fn b(&self) {} }", "", "move the methods into one of them"),

@@ -155,6 +155,34 @@ algorithm!(
     }
 );
 algorithm!(
+    hidden_method,
+    bool,
+    (A,),
+    [AtomicCommit],
+    {
+        #[pure]
+        impl AtomicCommit for P {
+            fn vote(&self) -> bool {
+                self.x
+            }
+            fn decision(&self) -> Option<bool> {
+                None
+            }
+        }
+        impl P {
+            fn vote(&self) -> bool {
+                true
+            }
+        }
+    },
+    {
+        #[property]
+        fn f(s: &System<Self>) -> bool {
+            s.forall(|i| s[i].vote())
+        }
+    }
+);
+algorithm!(
     generic_type,
     Option<Pair<u64>>,
     (A,),
@@ -266,6 +294,7 @@ fn what_the_text_cannot_say_is_refused() {
         (error::<unlisted::P>(), "the problem `Base` is a supertrait"),
         (error::<overridden::P>(), "`base` overrides a marked function"),
         (error::<alias::P>(), "the integer type behind `Small"),
+        (error::<hidden_method::P>(), "the state has its own `vote`"),
         (error::<generic_type::P>(), "only another use of a generic helper or type makes this a `u64`"),
         (error::<own_operator::P>(), "`Sum` is not a number"),
     ] {

@@ -84,7 +84,7 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
 fn with_aliases(text: &str, functions: &[&Lowered]) -> TokenStream {
     const OF_LANGUAGE: [&str; 6] = ["Context", "Faults", "Phase", "Pid", "Progress", "String"];
     let texts = functions.iter().map(|f| &f.text).filter(|text| text.starts_with("(fn "));
-    let words = texts.flat_map(|text| text.split(['"', '(', ')', '<', '>', ',', ' ']));
+    let words = texts.flat_map(|text| text.split(['"', '(', ')', '<', '>', '[', ';', ',', ' ']));
     let names: BTreeSet<&str> = words.filter_map(|word| word.strip_suffix(UNRESOLVED)).filter(|name| !OF_LANGUAGE.contains(name)).collect();
     let probe = |name: &str| {
         let ty = syn::parse_str::<syn::Ident>(name).ok()?;

@@ -92,9 +92,8 @@ impl<'w, 'l> Expansion<'w, 'l> {
             Type::Tuple(tuple) => {
                 Ok(self.list(tuple.elems.iter(), module, parameters)?.map_or(ANY.to_string(), |list| format!("({})", tuple_of(&list))))
             }
-            Type::Slice(syn::TypeSlice { elem, .. }) | Type::Array(syn::TypeArray { elem, .. }) => {
-                Ok(format!("Vec<{}>", self.of(elem, module, parameters)?))
-            }
+            Type::Slice(slice) => Ok(format!("Vec<{}>", self.of(&slice.elem, module, parameters)?)),
+            Type::Array(array) => Ok(format!("[{}; _]", self.of(&array.elem, module, parameters)?)),
             Type::Path(ty) if ty.qself.is_none() => self.path(&ty.path, module, parameters),
             _ => Ok(UNKNOWN.to_string()),
         }

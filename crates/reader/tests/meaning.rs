@@ -157,7 +157,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "let W {} = &p.w;", "W {}", "leaves out fields"),
     ("", "let k = Progress::Nothing;", "Progress::Nothing", "has no variant"),
     ("", "let x\u{c5} = false; let x\u{212b} = true; p.bad = x\u{c5};", "x\u{212b}", "U+212B"),
-    ("use K::*;", "p.bad = match p.k { High {} => true, _ => false };", "High {}", "an imported variant"),
+    ("use K::High as Top;", "p.bad = match p.k { Top {} => true, _ => false };", "Top {}", "is not what its spelling says"),
     ("trait Size { fn len(&self) -> usize { 0 } } impl Size for W {}", "p.bad = p.w.len() > 0;", "len() >", "len"),
     // Aliases.
     ("type T = (T, u8);", "let k: T = 1;", "T = 1", "contains itself"),
@@ -166,8 +166,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "let k: Nowhere = 1;", "Nowhere", "there is no type"),
     // Constructs that the IR would evaluate differently.
     ("", "p.bad = match (p.o, p.o) { (Some(v), _) | (_, Some(v)) if v => true, _ => false };", "(Some(v), _)", "overlapping alternatives"),
-    ("", "let k = p.bad || { *p = p.clone(); true };", "*p =", "changes inside an expression"),
-    ("", "match p { mut q => q.bad = true }", "p {", "alone is a mutable reference"),
+    ("", "let k = p.o.is_some_and(|_| { *p = p.clone(); true });", "*p =", "closure"),
     ("", "let mut q = None.unwrap_or(p); q.bad = true;", "p);", "alone is a mutable reference"),
     ("#[pure] fn same<T>(x: T) -> T { x }", "let mut q = same(p); q.bad = true;", "p); q", "would receive a mutable reference"),
     ("#[pure] fn wrap<T>(x: T) -> Option<T> { Some(x) }", "let P { w, .. } = p; let o = wrap(w); if let Some(mut m) = o { m.a = true; }", "w); if", "would receive a mutable reference"),

@@ -103,17 +103,17 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
     ("p.decision = Some(v.clone());", "p.decision = v.clone();", "=", "are different types"),
     ("if enough(mailbox.len(), ctx.parameters())", "if enough(mailbox.len())", "enough", "takes 2 arguments, not 1"),
     ("if enough(mailbox.len(), ctx.parameters())", "if enough(ctx.parameters(), mailbox.len())", "enough", "are different types"),
-    ("p.heard.is_empty()", "p.heard.size()", "size", "`size` is not in the subset"),
+    ("p.heard.is_empty()", "p.heard.size()", "size", "has no `size`"),
     ("p.heard.is_empty()", "p.since.is_empty()", "is_empty", "Phase has no `is_empty`"),
     ("Self { x: input, since: Phase::new(0),", "Self { x: input,", "Self", "lacks the field `since`"),
-    ("pub heard: Set<V>,", "pub heard: Vec<V>,", "Vec<V>", "`Vec` is not a value of the language"),
+    ("pub heard: Set<V>,", "pub heard: HashSet<V>,", "HashSet<V>", "`HashSet` is not a value of the language"),
     ("pub small: u8,", "pub small: Option<Quorum<V>>,", "Quorum<V>", "`Quorum` contains itself"),
     ("pub votes: usize,", "pub votes: Option,", "Option", "`Option` takes 1 type"),
     ("                Message::Nothing => None,\n", "", "match", "Message::Nothing"),
     // Outside the subset.
-    ("p.since = *since;", "for _ in 0..3 {}", "for _ in 0..3 {}", "loops are outside the subset"),
-    ("p.since = *since;", "println!(\"{v:?}\");", "println!(\"{v:?}\");", "the macro `println!`"),
-    ("p.since = *since;", "p.since = mailbox.len() as u8;", "mailbox.len() as u8", "casts are outside the subset"),
+    ("p.since = *since;", "loop {}", "loop {}", "outside the subset"),
+    ("p.since = *since;", "println!(\"{v:?}\");", "println!(\"{v:?}\")", "the macro `println!`"),
+    ("p.since = *since;", "p.since = mailbox.len() as u8;", "=", "`Phase` and `u8` are different types"),
 ];
 
 #[test]

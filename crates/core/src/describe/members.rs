@@ -4,11 +4,12 @@
 
 use super::pool::{self, TextReader};
 use super::{DescribeError, Passage, names};
+use crate::datum::Sort;
 use crate::declarations::{Declarations, Member};
 use crate::ir::sorts::resolution::Resolution;
 use crate::ir::sorts::{self, Ty};
-use crate::ir::{Algorithm, Expr, ExprNode, Function};
-use std::collections::BTreeSet;
+use crate::ir::{Algorithm, Expr, ExprNode, Function, Pos};
+use std::collections::{BTreeMap, BTreeSet};
 
 const DEFAULT: &str = "default";
 /// A helper whose name has this prefix says that the state has an inherent function with the name of a problem's method.
@@ -59,6 +60,38 @@ fn passage(member: &Member) -> Option<Passage> {
             Some(Passage { text: text.clone().into(), helpers: helpers.iter().map(|text| text.clone().into()).collect() })
         }
     }
+}
+
+/// Writes out the default of each field that is a sequence. Inference gives an array the type of a `Vec`, and the sort has its length.
+pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
+    fn default_of(sort: &Sort, at: Pos) -> Expr {
+        let node = match (sort, sort.as_sequence(), sort.array_len()) {
+            (_, Some(element), Some(len)) => {
+                ExprNode::Call("$repeat".into(), vec![default_of(element, at), Expr::new(ExprNode::Nat(len as u64))])
+            }
+            (_, Some(_), None) => ExprNode::Call("$vec".into(), vec![]),
+            (Sort::Tuple(parts), ..) => ExprNode::Tuple(parts.iter().map(|part| default_of(part, at)).collect()),
+            _ => ExprNode::Call("$default".into(), vec![]),
+        };
+        Expr { at, ..Expr::new(node) }
+    }
+    let mut types: BTreeMap<String, Sort> = names::types(algorithm)?.into_iter().map(|(name, sort)| (name.into(), sort.clone())).collect();
+    types.insert("Self".into(), algorithm.state.clone());
+    for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
+        body.walk_mut(&mut |e| {
+            let ExprNode::Struct(name, values, _) = &mut e.node else { return };
+            let Some(Sort::Struct(_, fields)) = types.get(name) else { return };
+            for (field, value) in values {
+                if matches!(&value.unascribed().node, ExprNode::Call(name, _) if name == "$default")
+                    && let Some((_, sort)) = fields.iter().find(|(name, _)| name == field)
+                    && sort.any(&|part| part.as_sequence().is_some())
+                {
+                    *value = default_of(sort, value.at);
+                }
+            }
+        });
+    }
+    Ok(())
 }
 
 /// The names of the user's functions that `e` itself calls.

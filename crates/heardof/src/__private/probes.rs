@@ -135,7 +135,7 @@ pub fn with_aliases(text: &'static str, is_exact: bool, names: &[(&str, Option<S
 }
 
 /// What stands around the name of a type in a text.
-const BOUNDARIES: [char; 7] = ['"', '(', ')', '<', '>', ',', ' '];
+const BOUNDARIES: [char; 9] = ['"', '(', ')', '<', '>', '[', ';', ',', ' '];
 
 /// A sort as a written type; `None` if it says nothing.
 fn spelled(sort: &Sort, is_exact: bool) -> Option<String> {
@@ -145,7 +145,8 @@ fn spelled(sort: &Sort, is_exact: bool) -> Option<String> {
         is_needed.then(|| parts.into_iter().map(|part| part.unwrap_or_else(|| "_".to_string())).collect::<Vec<_>>().join(", "))
     };
     if let Some(element) = sort.as_sequence() {
-        return Some(format!("Vec<{}>", list(&[element], true)?));
+        let element = list(&[element], true)?;
+        return Some(if sort.array_len().is_some() { format!("[{element}; _]") } else { format!("Vec<{element}>") });
     }
     let (prefix, sort) = sort.as_btree().map_or(("", sort), |contents| ("BTree", contents));
     let is_needed = is_exact || !prefix.is_empty();

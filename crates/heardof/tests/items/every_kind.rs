@@ -84,6 +84,7 @@ pub struct Record<V> {
     pub counter: Counter,
     pub pair: (Mode, Option<Pid>),
     pub seen: BTreeSet<Pid>,
+    pub slots: ([Counter; 2], Vec<u8>),
 }
 
 #[derive(State)]
@@ -165,7 +166,12 @@ impl<V: Value> Round<Items<V>> for Exchange {
 impl<V: Value> Items<V> {
     #[property]
     pub fn bounded(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].last() > 0 && (1..=LIMIT + 1).contains(&s[i].record.counter.0) && s[i].flags[1] == (s.round() > 0))
+        s.forall(|i| {
+            s[i].last() > 0
+                && s[i].record.slots.0[1].0 == 1
+                && (1..=LIMIT + 1).contains(&s[i].record.counter.0)
+                && s[i].flags[1] == (s.round() > 0)
+        })
     }
     #[property]
     pub fn never_done(s: &System<Self>) -> bool {

@@ -12,10 +12,13 @@ use crate::sexp::{list, named};
 use crate::valid;
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
+use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
-use syn::{Data, DeriveInput, Expr, GenericParam, Ident, ImplItem, Item, ItemConst, ItemFn, ItemImpl, ItemUse, Path, Type, UseTree};
+use syn::{
+    Data, DeriveInput, Expr, GenericParam, Ident, ImplItem, Item, ItemConst, ItemFn, ItemImpl, ItemUse, Path, PathArguments, Type, UseTree,
+};
 
 /// The functions and constants of a struct or an enum.
 #[non_exhaustive]
@@ -44,6 +47,10 @@ impl Members {
         };
         for parameter in item.generics.params.iter().filter(|parameter| !matches!(parameter, GenericParam::Type(_))) {
             errors.add(parameter, "a `#[pure] impl` has type parameters only", "write a generic `#[pure] fn`");
+        }
+        if !is_for_every_argument(&item) {
+            let help = "give each argument a type parameter of its own: `impl<V: Value> Name<V>`";
+            errors.add(&item.self_ty, "the tools know a function by the name of its type, without the type arguments", help);
         }
         let (mut functions, mut with_text) = (vec![], vec![]);
         for member in &mut item.items {
@@ -134,6 +141,14 @@ pub fn derived_default(input: &DeriveInput) -> Option<String> {
         Data::Union(_) => return None,
     };
     Some(format!("(fn {name}::default () {body})"))
+}
+
+/// Whether the arguments of the type are different type parameters, so that no other block can have a function of the same name.
+fn is_for_every_argument(item: &ItemImpl) -> bool {
+    let Type::Path(ty) = &*item.self_ty else { return true };
+    let Some(PathArguments::AngleBracketed(list)) = ty.path.segments.last().map(|last| &last.arguments) else { return true };
+    let mut unused: BTreeSet<String> = item.generics.type_params().map(|parameter| parameter.ident.to_string()).collect();
+    list.args.iter().all(|argument| unused.remove(&argument.to_token_stream().to_string()))
 }
 
 /// The signature and the body of a constant as a function.

@@ -8,7 +8,8 @@
 //! | `&Option<(u8, V)>`, with a type parameter `V` | `Option<(u8, _)>` |
 //! | `bool`, `&Set<V>` | nothing |
 //! | `Slot` | `Slot?` |
-//! | `&[Slot]`, `[Slot; 3]` | `Vec<Slot?>` |
+//! | `&[Slot]` | `Vec<Slot?>` |
+//! | `[u8; 3]` | `[u8; _]` |
 
 use super::Lower;
 use crate::sexp::{list, quoted, tidy};
@@ -130,7 +131,8 @@ impl Lower<'_> {
                 let parts: Vec<String> = tuple.elems.iter().map(|ty| self.written(ty)).collect();
                 if parts.iter().all(|ty| ty == ANY) { ANY.to_string() } else { format!("({})", tuple_of(&parts)) }
             }
-            Type::Slice(syn::TypeSlice { elem, .. }) | Type::Array(syn::TypeArray { elem, .. }) => format!("Vec<{}>", self.written(elem)),
+            Type::Slice(slice) => format!("Vec<{}>", self.written(&slice.elem)),
+            Type::Array(array) => format!("[{}; _]", self.written(&array.elem)),
             Type::Path(written) if written.qself.is_none() => self.written_path(&written.path),
             _ => UNKNOWN.to_string(),
         }
@@ -152,7 +154,8 @@ impl Lower<'_> {
             self.errors.add(path, message, help);
             return ANY.to_string();
         }
-        let is_spelled = self.spells_containers && path.segments.len() == 1 && !path.segments[0].arguments.is_none();
+        let has_array = path.to_token_stream().to_string().contains(';');
+        let is_spelled = (self.spells_containers || has_array) && path.segments.len() == 1 && !path.segments[0].arguments.is_none();
         if let Some(container) = (is_spelled || collection(path).is_some()).then(|| self.container(path)).flatten() {
             return container;
         }
