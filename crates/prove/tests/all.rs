@@ -1,5 +1,6 @@
 //! The tests of the prover that know it from outside.
 
+mod collections;
 mod conditions;
 mod crosscheck;
 mod expressions;
