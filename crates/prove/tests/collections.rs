@@ -58,7 +58,10 @@ const MAPS: &[(&str, &str)] = &[
     ("Map<usize, u64>", "if let Some(k) = ctx.request() { p.a.insert(*k + 1, p.b.get(k).map_or(0, |v| *v)); }"),
     ("Map<u64, bool>", "p.flag = p.a.get(&if p.flag { 0 } else { 1 }).is_some_and(|b| *b);"),
     ("Map<usize, u64>", "p.a = mailbox.merge(|m| m.clone());"),
-    ("Map<usize, u64>", "p.a = Map::on(&p.b.keys(), |k| mailbox.max_by_key(|m| m.get(k).cloned()).and_then(|m| m.get(k)).map_or(0, |v| *v));"),
+    (
+        "Map<usize, u64>",
+        "p.a = Map::on(&p.b.keys(), |k| mailbox.max_by_key(|m| m.get(k).cloned()).and_then(|m| m.get(k)).map_or(0, |v| *v));",
+    ),
     ("Map<Pid, usize>", "if let Some(m) = mailbox.pick(|m| m.get(&p.q).is_some()) { p.a = m.clone(); }"),
     ("Map<Pid, usize>", "if let Some(m) = mailbox.min_by_key(|m| m.len()) { p.a = m.clone(); }"),
     ("Map<Pid, usize>", "p.k = mailbox.count(|m| *m == p.a); p.q = p.a.max_key().map_or(p.q, |q| *q);"),
@@ -98,6 +101,7 @@ const SEQUENCES: &[(&str, &str)] = &[
     ("Vec<u64>", "p.v = p.a.remove(p.k);"),
     ("Vec<u64>", "p.v = p.a.get(ctx.phase().number()).map_or(0, |v| *v);"),
     ("Vec<u64>", "if let Some(m) = mailbox.max() { p.a = m.clone(); }"),
+    ("Vec<i32>", "let k = p.b.last().map_or(0, |k| *k); p.flag = vec![k - (k + 2), k].get(p.k).is_some();"),
     ("Vec<bool>", "if let Some(m) = mailbox.most_often() { p.a = m.clone(); }"),
     ("Vec<Entry>", "if let Some(m) = mailbox.max_by_key(|m| (m.last().map(|e| e.term), m.len())) { p.a = m.clone(); }"),
     ("Vec<Entry>", "if p.flag { p.a.push(Entry { term: ctx.phase(), value: None }); }"),
@@ -178,8 +182,11 @@ const OF_SEQUENCES: &Claims = &[
 ];
 
 fn claims_get_their_verdicts(rows: &Claims) {
-    let Ok(program) = locate(&Choice::Z3).map_err(not_tested) else { return };
-    let checker = SolverProgram::z3(program, 60);
+    let checker = match locate(&Choice::Z3) {
+        Ok(Choice::At(program)) => SolverProgram::z3(program, 60),
+        Ok(_) => SolverProgram::z3("z3", 60),
+        Err(error) => return not_tested(error),
+    };
     let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
     let mut problems = vec![];
     for (field, update, claim, is_true) in rows.iter().flat_map(|row| [(row.0, row.1, row.2, true), (row.0, row.1, row.3, false)]) {
@@ -198,7 +205,10 @@ fn claims_get_their_verdicts(rows: &Claims) {
                     is_refuted = true;
                     let replayed = replay(&problem, &Interpreted::new(algorithm.clone()), condition, model);
                     let table = explain(&problem, &algorithm, condition, model).table;
-                    found.extend((replayed != Replay::Same || table[0][1] != "a").then(|| format!("{}: {replayed:?} {table:?}", proof.name)));
+                    found.extend(
+                        (replayed != Replay::Same || !table[0][1].starts_with('a'))
+                            .then(|| format!("{}: {replayed:?} {table:?}", proof.name)),
+                    );
                 }
                 Verdict::Unknown(why) => found.push(format!("{}: {why}", proof.name)),
             }

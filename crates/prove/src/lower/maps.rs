@@ -21,8 +21,7 @@ impl<'a> Eval<'_, 'a> {
                 let Some(map) = self.as_map(at, receiver)? else { return Ok(Value::none(self.terms())) };
                 let found = map.get(self.terms(), &key);
                 let (some, payload) = self.fit(at, found)?;
-                let some = self.here(some);
-                Value::where_some(self.terms(), some, payload)
+                self.option_of(&e.ty, some, payload)
             }
             MapOp::Insert => self.change_key(at, args, true)?,
             MapOp::Remove => self.change_key(at, args, false)?,

@@ -58,6 +58,16 @@ impl Eval<'_, '_> {
         Symbols::declare(self.terms(), ("unreached", ""), &data, of).at(self.terms(), &[])
     }
 
+    /// The option of this type that is `content` where `some` holds. A substitution can leave a negative number with the sort of counts,
+    /// so the type decides whether −1 can stand for `None`.
+    pub(super) fn option_of(&mut self, ty: &Ty, some: Term, content: Value) -> Value {
+        let some = self.here(some);
+        match ty {
+            Ty::Option(inner) if matches!(**inner, Ty::Nat | Ty::Phase) => Value::where_some(self.terms(), some, content),
+            _ => Value::Option { some, value: Some(Box::new(content)) },
+        }
+    }
+
     /// The members of a set or map, over fresh variables; none for the literal empty one.
     pub(super) fn members(&mut self, at: Pos, collection: &Value) -> Lowered<Option<Members>> {
         let terms = self.terms();

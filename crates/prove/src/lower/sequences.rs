@@ -23,12 +23,12 @@ impl<'a> Eval<'_, 'a> {
             VecOp::Len => Value::Scalar(sequence.len),
             VecOp::Get => {
                 let (place, inside) = self.place_in(&sequence, &args[1])?;
-                self.entry_if(&sequence, inside, place)
+                self.entry_if(e, &sequence, inside, place)
             }
             VecOp::Last => {
                 let zero = self.terms().int(0);
                 let some = self.terms().lt(zero, sequence.len);
-                self.entry_if(&sequence, some, sequence.len)
+                self.entry_if(e, &sequence, some, sequence.len)
             }
             VecOp::StartsWith => {
                 let prefix = self.sequence(&args[1])?;
@@ -90,11 +90,10 @@ impl<'a> Eval<'_, 'a> {
         Ok((sum(terms, [index, one]), terms.lt(index, sequence.len)))
     }
 
-    /// The entry at a place where `some` holds, else `None`.
-    fn entry_if(&mut self, sequence: &Sequence, some: Term, place: Term) -> Value {
-        let some = self.here(some);
+    /// The value of `e`, which is the entry at a place where `some` holds, else `None`.
+    fn entry_if(&mut self, e: &Expr, sequence: &Sequence, some: Term, place: Term) -> Value {
         match sequence.at(self.terms(), place) {
-            Some(entry) => Value::where_some(self.terms(), some, entry),
+            Some(entry) => self.option_of(&e.ty, some, entry),
             None => Value::none(self.terms()),
         }
     }
