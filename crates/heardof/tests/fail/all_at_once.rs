@@ -11,11 +11,12 @@ impl Round<X> for R {
     fn send(p: &X, _: &Ctx) -> Outbox<u64> {
         broadcast(p.x)
     }
-    fn update(p: &mut X, mailbox: &Mailbox<u64>, _: &Ctx) {
-        for _ in mailbox.iter() {}
-        let v = mailbox.min().unwrap();
-        println!("{v}");
-        p.x = *v as u64;
+    fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
+        while p.x > 3 {
+            p.x -= 1;
+        }
+        println!("{}", p.x);
+        p.ready = 0.5 < 1.0;
     }
 }
 

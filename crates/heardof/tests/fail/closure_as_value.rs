@@ -1,4 +1,4 @@
-//! A closure that is no argument.
+//! A closure inside a value.
 
 mod base;
 use base::*;
@@ -11,9 +11,9 @@ impl Round<X> for R {
     fn send(p: &X, _: &Ctx) -> Outbox<u64> {
         broadcast(p.x)
     }
-    fn update(p: &mut X, mailbox: &Mailbox<u64>, _: &Ctx) {
-        let large = |m: &u64| *m > 3;
-        p.ready = mailbox.any(large);
+    fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
+        let tests = Some(|m: &u64| *m > 3);
+        p.ready = tests.is_some();
     }
 }
 

@@ -1,4 +1,4 @@
-//! `&mut` in a body.
+//! A mutable reference whose place depends on a condition.
 
 mod base;
 use base::*;
@@ -12,7 +12,8 @@ impl Round<X> for R {
         broadcast(p.x)
     }
     fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
-        let x = &mut p.x;
+        let mut other = 0;
+        let x = if p.ready { &mut p.x } else { &mut other };
         *x = 1;
     }
 }

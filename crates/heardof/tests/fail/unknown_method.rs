@@ -1,4 +1,4 @@
-//! A method that the language does not know.
+//! A method with a closure that the language does not know.
 
 mod base;
 use base::*;
@@ -11,8 +11,8 @@ impl Round<X> for R {
     fn send(p: &X, _: &Ctx) -> Outbox<u64> {
         broadcast(p.x)
     }
-    fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
-        p.ready = p.x.is_power_of_two();
+    fn update(p: &mut X, mailbox: &Mailbox<u64>, _: &Ctx) {
+        p.ready = mailbox.values().scan(0, |_, m| Some(*m)).count() > 1;
     }
 }
 

@@ -54,7 +54,7 @@ impl Lower<'_> {
     /// `place += e` is `place = place + e`.
     pub(super) fn compound(&mut self, e: &ExprBinary, symbol: &str) -> String {
         let (at, mut steps) = (e.op.span(), vec![]);
-        let mut value = self.value(&e.right);
+        let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
         let is_ordered = self.is_constant(&e.right) || steps.is_empty() && self.leaves_alone(&mut value, &place);
         let value = if is_ordered { value } else { self.first(value, &mut steps) };

@@ -5,9 +5,9 @@
 use super::expr::strip;
 use super::place::{called, is_entry};
 use super::scope::Shape;
-use super::text::{choice, conjunction, preceded, sequence, unit};
+use super::text::{Step, choice, conjunction, none, preceded, sequence, unit};
 use super::tree::Tree;
-use super::types::ascribed;
+use super::types::{ANY, ascribed};
 use super::{Lower, Variable, reject};
 use proc_macro2::Span;
 use syn::spanned::Spanned;
@@ -68,13 +68,7 @@ impl Lower<'_> {
     /// `let pat = e;`
     fn binding(&mut self, local: &Local) -> Statement {
         let (at, mut steps) = (local.let_token.span, vec![]);
-        let Some(init) = &local.init else {
-            let mark = self.scope.len();
-            self.errors.add(local, "`let` without a value is outside the subset", "write `let x = if .. { a } else { b };`");
-            self.pattern(&local.pat, &Shape::Value, &mut steps);
-            self.scope[mark..].iter_mut().for_each(|(_, variable)| *variable = Variable::Unknown);
-            return Statement::Plain(vec![]);
-        };
+        let Some(init) = &local.init else { return Statement::Plain(vec![self.suspect(|lower| lower.deferred(local))]) };
         let otherwise = init.diverge.as_ref().map(|(_, block)| self.diverging(block));
         self.suspect(|lower| match (&local.pat, strip(&init.expr)) {
             (Pat::Ident(name), Expr::Closure(closure)) if name.subpat.is_none() => lower.store_closure(name, closure, &mut steps),
@@ -89,6 +83,23 @@ impl Lower<'_> {
             Some(otherwise) => Statement::Refutable(at, conjunction(at, &steps), otherwise),
             None => Statement::Plain(steps.iter().map(|step| step.statement(at)).collect()),
         }
+    }
+
+    /// `let x;`
+    fn deferred(&mut self, local: &Local) -> String {
+        let (at, mark) = (local.let_token.span, self.scope.len());
+        let variable = self.pattern(&local.pat, &Shape::Value, &mut vec![]);
+        let Some((_, kind)) = self.scope[mark..].first_mut().filter(|(name, _)| *name == variable) else {
+            return self.refuse(
+                local,
+                "a pattern without a value is outside the subset",
+                "declare each variable by itself: `let a; let b;`",
+            );
+        };
+        *kind = Variable::Place;
+        self.flow.deferred.insert(variable.clone());
+        let ty = if let Pat::Type(typed) = &local.pat { self.written(&typed.ty) } else { ANY.to_string() };
+        Step::Bind(variable, if ty == ANY { none(at) } else { ascribed(&format!("Option<{ty}>"), at, none(at)) }).statement(at)
     }
 
     /// `value` with the types that the pattern of a `let` or of a parameter gives it.

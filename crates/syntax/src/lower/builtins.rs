@@ -5,7 +5,7 @@
 
 mod shapes;
 
-use heardof_builtins::{Builtin, Derived, DerivedOwner, Owner, Parameter, Type};
+use heardof_builtins::{Builtin, Derived, Owner, Parameter, Type};
 
 /// One way to call something: a letter for each argument, `e` an expression, `0`, `1` or `2` a closure with so many parameters.
 type Shape = &'static str;
@@ -79,12 +79,6 @@ pub(crate) fn may_keep_argument(name: &str, count: usize) -> bool {
     parameters.any(|parameter| matches!(parameter, Parameter::Arg(Type::A | Type::B | Type::C)))
 }
 
-/// Whether the method `name` of an iterator returns an iterator.
-pub(crate) fn is_adapter(name: &str) -> bool {
-    let derived = Derived::find(DerivedOwner::Iterator, name);
-    Builtin::find(Owner::Adapter, name).is_some() || derived.is_some_and(|op| matches!(op.signature().result, Type::Iter(_)))
-}
-
 /// The way to call function `name`, if it is known.
 pub fn function(name: &str) -> Option<Shape> {
     FUNCTIONS.iter().find(|(n, _)| *n == name).map(|(_, shape)| *shape)
@@ -111,7 +105,7 @@ mod tests {
     #[test]
     fn misspelt_names_are_recognised() {
         let table =
-            [("legnth", None), ("lenn", Some("len")), ("mostoften", Some("most_often")), ("is_emtpy", Some("is_empty")), ("size", None)];
+            [("legnth", None), ("lenn", Some("len")), ("mostoften", Some("most_often")), ("is_emtpy", Some("is_empty")), ("shuffle", None)];
         for (name, meant) in table {
             assert_eq!(nearest(name, METHODS.iter().map(|(n, _)| *n)), meant, "{name}");
         }

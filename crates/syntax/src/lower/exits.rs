@@ -10,10 +10,10 @@
 //!
 //! Only code of at most [`MAX_COPIED_NODES`] is copied, so the result is linear in the size of the source.
 
-use super::builtins;
 use super::hygiene::tagged;
-use super::text::some_pattern;
+use super::text::{UNCHANGEABLE, some_pattern};
 use super::tree::{FIELD_VALUE, Tree};
+use crate::sexp::quoted;
 use std::collections::VecDeque;
 use std::mem::take;
 
@@ -188,7 +188,7 @@ impl Exits {
             });
         }
         let flags = self.record(&mut choice, &|target| target == label, &skip);
-        let closed = self.close(&inner, block(&at, vec![bound(Some(&value), choice), some(&at, Tree::atom(&value))]));
+        let closed = self.close(&inner, block(&at, vec![bound(Some(&value), choice), Tree::some(&at, Tree::atom(&value))]));
         let mut statements = self.with_flags(&flags, bound(Some(&outcome), closed));
         statements.push(match only {
             Some(leave) => {
@@ -257,19 +257,16 @@ impl Exits {
         self.hoist(label, &mut tree.parts[last], before);
     }
 
-    /// Evaluates an operand ahead of the `later` ones. Places, closures and iterators cannot be variables, so their operands are.
+    /// Evaluates an operand ahead of the `later` ones. A place that the call may change stays, with its indices evaluated.
     fn evaluate_early(&mut self, operand: &mut Tree, later: &[Tree], before: &mut Vec<Tree>) {
         let is_stable = operand.is_atom() && !later.iter().any(|other| other.may_change(operand));
-        if is_stable || operand.head == "lam" {
+        if is_stable || operand.head == "lam" || operand.is("ascribe", &quoted(UNCHANGEABLE)) {
             return;
         }
         if operand.is_changeable() {
             self.fix_indices(&mut operand.parts[0], before);
-        } else if operand.head == FIELD_VALUE || is_iterator(operand) {
-            for k in 0..operand.parts.len() {
-                let (earlier, others) = operand.parts.split_at_mut(k + 1);
-                self.evaluate_early(&mut earlier[k], &[others, later].concat(), before);
-            }
+        } else if operand.head == FIELD_VALUE {
+            self.evaluate_early(&mut operand.parts[0], later, before);
         } else {
             self.name(operand, before);
         }
@@ -311,7 +308,7 @@ impl Flag {
         let set = |name: &str, value| Tree::new("set", at, "", vec![Tree::atom(name), value]);
         match &self.value {
             Recorded::Constant(_) => vec![set(&self.name, Tree::atom("true"))],
-            Recorded::Optional => vec![set(&self.name, some(at, value))],
+            Recorded::Optional => vec![set(&self.name, Tree::some(at, value))],
             Recorded::Outbox(name) => vec![set(name, value), set(&self.name, Tree::atom("true"))],
         }
     }
@@ -341,17 +338,6 @@ fn leaves(tree: &Tree, label: &str) -> bool {
 /// Whether it is `&&` or `||` with an exit that it may skip.
 fn is_lazy(tree: &Tree, label: &str) -> bool {
     (tree.is("op", "&&") || tree.is("op", "||")) && leaves(&tree.parts[1], label)
-}
-
-/// Whether it builds an iterator without running anything.
-fn is_iterator(tree: &Tree) -> bool {
-    match tree.head.as_str() {
-        "ascribe" => is_iterator(&tree.parts[0]),
-        "call" => tree.word.starts_with("$range"),
-        "method" if tree.parts.len() == 1 && matches!(tree.word.as_str(), "iter" | "into_iter") => true,
-        "method" => builtins::is_adapter(&tree.word) && is_iterator(&tree.parts[0]),
-        _ => false,
-    }
 }
 
 /// The value without its positions, if it is a literal, a variant without fields or `silent()`.
@@ -448,8 +434,4 @@ fn unit(at: &str) -> Tree {
 
 fn none(at: &str) -> Tree {
     Tree::new("variant", at, "None", vec![])
-}
-
-fn some(at: &str, value: Tree) -> Tree {
-    Tree::new("variant", at, "Some", vec![Tree::new(FIELD_VALUE, "", "0", vec![value])])
 }

@@ -11,11 +11,11 @@ use syn::spanned::Spanned;
 use syn::{BinOp, Expr, ExprBinary, ExprCall, ExprCast, ExprField, ExprLit, ExprPath, ExprStruct, ExprUnary, Lit, LitInt, Member, UnOp};
 
 impl Lower<'_> {
-    /// An expression in a position where a mutable reference is as good as a shared one: before a field, behind `&` and `*`, in a
-    /// comparison.
+    /// An expression in a position where a mutable reference is as good as a shared one: before a field, behind `&` and `*`, as an
+    /// operand.
     pub(super) fn read(&mut self, e: &Expr) -> String {
         match self.root(strip(e)) {
-            Some((text, variable, _)) if variable != Variable::Closure => text,
+            Some((text, variable, _)) if variable.is_mutable_reference() => text,
             _ if self.borrows(e) => self.pointed_to(e),
             _ => self.value(e),
         }
@@ -205,9 +205,7 @@ impl Lower<'_> {
             BinOp::Shr(_) => ">>",
             other => return self.refuse(other, "this operator is outside the subset", crate::errors::NATIVE),
         };
-        // A comparison only borrows its operands.
-        let compares = matches!(symbol, "==" | "!=" | "<" | "<=" | ">" | ">=");
-        let [left, right] = [&*e.left, &*e.right].map(|operand| if compares { self.read(operand) } else { self.value(operand) });
+        let [left, right] = [&*e.left, &*e.right].map(|operand| self.read(operand));
         operation(e.op.span(), symbol, &left, &right)
     }
 

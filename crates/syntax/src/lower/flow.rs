@@ -10,7 +10,7 @@ use super::{HOLE, Lower, hygiene};
 use crate::sexp::{list, plain};
 use proc_macro2::Span;
 use quote::ToTokens;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::{Block, ExprBreak, ExprContinue, ExprReturn, Label, Lifetime, ReturnType, Signature, Type};
 
 /// What the translation of a body remembers besides the variables in scope.
@@ -20,6 +20,8 @@ pub(super) struct Flow {
     pub id: usize,
     /// The place of each mutable reference; `None` where it cannot be changed.
     pub aliases: BTreeMap<String, Option<String>>,
+    /// The variables that are declared without a value.
+    pub deferred: BTreeSet<String>,
     pub closures: BTreeMap<String, StoredClosure>,
     /// How many bytes of text the calls of stored closures have added.
     pub inlined: usize,
@@ -81,6 +83,7 @@ impl Lower<'_> {
         self.is_too_deep |= tree.is_none();
         let Some(mut tree) = tree.filter(|_| self.errors.len() == count && !self.is_too_deep) else { return HOLE.to_string() };
         hygiene::resolve_aliases(&mut tree, &self.flow.aliases);
+        hygiene::resolve_deferred(&mut tree, &self.flow.deferred);
         let mut exits = Exits { id: self.flow.id, outbox: self.flow.outbox.take(), nesting: 0, is_too_deep: false };
         exits.eliminate(&mut tree);
         self.is_too_deep |= exits.is_too_deep;

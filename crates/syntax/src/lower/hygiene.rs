@@ -41,6 +41,19 @@ fn substitute(tree: &mut Tree, places: &BTreeMap<String, Tree>) {
     tree.parts.iter_mut().for_each(|part| substitute(part, places));
 }
 
+/// Makes an `Option` of each variable that is declared without a value.
+pub fn resolve_deferred(tree: &mut Tree, deferred: &BTreeSet<String>) {
+    let is_deferred = |tree: &Tree| tree.is_atom() && deferred.contains(&tree.word);
+    if is_deferred(tree) {
+        *tree = Tree::new("method", "", "unwrap", vec![std::mem::take(tree)]);
+    } else if tree.head == "set" && is_deferred(&tree.parts[0]) {
+        resolve_deferred(&mut tree.parts[1], deferred);
+        tree.parts[1] = Tree::some(&tree.at.clone(), std::mem::take(&mut tree.parts[1]));
+    } else {
+        tree.parts.iter_mut().for_each(|part| resolve_deferred(part, deferred));
+    }
+}
+
 /// The text of `body` without tags.
 pub fn without_tags(body: &Tree) -> String {
     let mut scopes = Scopes::default();

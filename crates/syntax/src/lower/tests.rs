@@ -304,85 +304,127 @@ fn places_are_those_of_operators_and_names() {
 
 #[test]
 fn outside_the_subset() {
-    refused("for q in mailbox { }", "loops are outside the subset");
-    refused("while true { }", "loops are outside the subset");
-    refused("loop { }", "loops are outside the subset");
-    refused("return;", "`return` is outside the subset");
-    refused("mailbox.min()?;", "`?` is outside the subset");
-    refused("mailbox.min().unwrap();", "`unwrap` is outside the subset");
-    refused("mailbox.iter();", "`iter` is outside the subset");
-    refused("p.log[0]", "indexing is outside the subset here");
-    refused("1 as u64", "casts are outside the subset");
+    refused("while true { }", "`while` and `loop` are outside the subset");
+    refused("loop { }", "`while` and `loop` are outside the subset");
     refused("0.5", "floating point is outside the subset");
     refused("\"a\"", "strings and characters are outside the subset");
     refused("println!(\"\")", "the macro `println!` is outside the subset");
     refused("println!(\"\");", "the macro `println!` is outside the subset");
     refused("unsafe { }", "`unsafe` is outside the subset");
     refused("async { }", "`async` and `await` are outside the subset");
-    refused("let Some(v) = mailbox.min() else { 1 };", "`let .. else` is outside the subset");
-    refused("let a;", "`let` without a value is outside the subset");
-    refused("0..1", "ranges are outside the subset");
-    refused("[1, 2]", "array literals are outside the subset");
-    refused("LIMIT", "the constant `LIMIT` is outside the subset: the tools cannot read its value");
-    refused("usize::MAX", "the constant `usize::MAX` is outside the subset: the tools cannot read its value");
-    refused("mailbox.count(move |m| true)", "`move` is outside the subset");
-    refused("mailbox.count(|mut m| true)", "a mutable parameter is outside the subset");
+    refused("let Some(v) = mailbox.min() else { 1 };", "the `else` of a `let` must not go on");
+    refused("let (a, b);", "a pattern without a value is outside the subset");
+    refused("for k in 0.. { }", "a range without both bounds is outside the subset here");
+    refused("break;", "this `break` has nothing to leave");
+    refused("for q in mailbox { mailbox.any(|m| continue); }", "this `continue` has no loop");
+    refused("todo!()", "the macro `todo!` is outside the subset");
+    refused("assert_eq!(1)", "these are not the arguments of `assert_eq!`");
     refused("mailbox.count(|m, n| true)", "a closure with 1 parameter is expected here");
-    refused("mailbox.count(good)", "`count` takes a closure here");
-    refused("mailbox.count()", "`count` of the language does not take these arguments");
-    refused("let f = |x| x;", "a closure as a value is outside the subset");
+    refused("mailbox.len(|m| true)", "`len` does not take these arguments");
+    refused("each(&p.view, 1)", "`each` takes a closure here");
+    refused("Some(|x| x)", "a closure as a value is outside the subset");
     refused("ctx(1)", "a call of the variable `ctx` is outside the subset");
     refused("(p.f)(1)", "a call of a computed function is outside the subset");
-    refused("mailbox.shuffle(1)", "the method `shuffle` is not in the subset");
-    refused("p.decision()", "the method `decision` is not in the subset");
+    refused("mailbox.shuffle(|m| 1)", "the method `shuffle` with a closure is not in the subset");
+    refused("p.log.sort_by(|a, b| 1)", "`sort_by` is outside the subset");
     refused("fn f() {}", "an item inside a function is outside the subset");
-    refused("-1", "negative numbers are outside the subset: numbers are natural");
-    refused("1 & 2", "bit operators are outside the subset");
-    refused("p.x &= 2;", "bit operators are outside the subset");
-    refused("match p.x { 0..=3 => 1, _ => 2 }", "ranges are outside the subset");
-    refused("match p.x { [a] => 1, _ => 2 }", "slices are outside the subset");
     refused("match p.x { (a, ..) => 1, _ => 2 }", "`..` in a tuple is outside the subset");
-    refused("match p.x { LIMIT => 1, _ => 2 }", "a pattern in upper case may be a variant or a constant");
+    refused("match p.x { [a] | [a, _] => 1 }", "alternatives with variables and a range, a constant or a slice are outside the subset");
     refused("Heartbeat::update(1)", "composition of rounds is not in the subset yet");
     refused("Detector::init((), ctx)", "composition of rounds is not in the subset yet");
     refused("Vec::from(1)", "the associated function `Vec::from` is outside the subset");
-    refused("std::cmp::max(1, 2)", "`std::cmp::max` is outside the subset");
     refused("<V as Ord>::max(1, 2)", "`<T as Trait>::f(..)` is outside the subset");
     refused("Ok(1)", "`Ok` is outside the subset");
     refused("Self::token(1)", "`Self::token` is not known here");
     refused("Self { x: 1 }", "`Self` is not the state here");
     refused("unknown", "`unknown` is not a variable of this function");
-    refused("mailbox.any::<V>(|m| true)", "type arguments of a method are outside the subset");
+    refused("mailbox.any::<V>(|m| true)", "type arguments of this method are outside the subset");
     refused("Set::of(p.x)", "`Set::of` takes one array literal");
 }
 
 #[test]
 fn changes_behind_references_are_refused() {
     let alias = "`p` alone is a mutable reference";
-    refused("let q = p;", alias);
-    refused("let X { seen, .. } = p; let mut mine = seen;", "`seen` alone is a mutable reference");
+    refused("let q = Some(p);", alias);
     refused("let mut q = if p.a { p } else { p.b };", alias);
-    refused("let q = &mut p.x;", "`&mut` is outside the subset");
-    refused("let X { seen, .. } = p; seen.insert(1);", "`seen` may be a reference to something else");
-    refused("if let Some(v) = mailbox.min() { v.x = 1; }", "`v` may be a reference to something else");
-    refused("let mut v = p.x; *v = 1;", "an assignment through a reference is outside the subset");
-    refused("match p.x { ref mut v => 1 }", "`ref mut` is outside the subset");
-    refused("p.a.is_some_and(|v| { p.x = v; true });", "`p` changes inside an expression");
-    refused("let y = { p.x = 1; 2 };", "`p` changes inside an expression");
-    refused("if { p.x = 1; true } { }", "`p` changes inside an expression");
-    refused("mailbox.min().insert(1);", "this expression cannot be assigned to");
-    refused("p.log.get(&1).insert(1);", "this expression cannot be assigned to");
+    refused("let f = |q| q; f(p);", alias);
+    refused("None.unwrap_or(p);", alias);
+    let value = "a mutable reference as a value is outside the subset";
+    refused("let q = if p.a { &mut p.x } else { 1 };", value);
+    refused("let mut q = &mut p.x; q = &mut p.y;", value);
+    refused("p.o.as_mut().map(|mut k| k.x = 1);", value);
+    refused("p.v.iter_mut().map(|mut k| k.x = 1);", "this use of an iterator over mutable references is outside the subset");
+    refused("let o = p.v.get_mut(1);", "`o` would hold a mutable reference inside an option or a tuple");
+    refused("f(p.m.entry(1).or_default());", "this mutable reference is outside the subset as an argument");
+    refused("let s = &mut p.v[1..];", "a change of a slice is outside the subset");
+    refused("match &mut p.x { K::A(k) | K::B(k) => *k = 1 }", "`k` does not point to one place that can change here");
+    refused("if let Some(v) = mailbox.min() { v.x = 1; }", "`v` is not mutable");
+    refused("let mut v = &p.x; *v = 1;", "what this reference points to cannot be changed");
+    refused("mailbox.min().insert(1);", "this expression cannot be changed");
+    refused("p.log.get(&1).insert(1);", "this expression cannot be changed");
+    let frozen = "`p` changes inside a closure, a debug assertion or a guard of alternatives";
+    refused("p.a.is_some_and(|v| { p.x = v; true });", frozen);
+    refused("let f = || p.seen.insert(1);", frozen);
+    refused("debug_assert!(p.seen.insert(1));", frozen);
+    refused("match p.x { (1, _) | (_, 1) if p.seen.insert(1) => 1 }", frozen);
+    refused("let mut f = || p.x = 1; mailbox.any(|m| f());", "`f` may change variables, so another closure cannot call it");
 }
 
 #[test]
-fn functions_must_not_change_what_they_are_given() {
+fn an_order_of_evaluation_that_the_text_cannot_keep_is_refused() {
+    refused("let mut v = 1; let f = || v; v = 2; f();", "a variable of `f` is assigned to between the closure and this call");
+    refused("let mut k = 1; { k = 2; p.o }.map(move |x| k);", "`k` may change just before this closure copies it");
+    refused("p.v[p.o?] = 1;", "an exit in the index of a mutable place is outside the subset");
+    refused("p.tag.later(p.next()?);", "an argument that may leave the function and use the receiver is outside the subset");
+    refused("p.v.drain(..).zip(p.v.len()..);", "the start of this range may depend on the order of evaluation");
+    refused("for (x, y) in p.v.iter().zip(&mut p.w[p.k]) { }", "a computed place in `zip` is outside the subset");
+}
+
+#[test]
+fn exits_become_branches() {
+    round("if p.a { return; } p.x = p.y + 1;", "(if (field p a) (unit) (set (field p x) (op + (field p y) 1)))");
+    round(
+        "if p.a { if p.b { return; } } p.x = p.y + 1;",
+        "(if (op && (field p a) (field p b)) (unit) (set (field p x) (op + (field p y) 1)))",
+    );
+    round("let Some(k) = p.o else { return }; p.x = k;", "(if (letc (pv Some ((0 k))) (field p o)) (set (field p x) k) (unit))");
+    round("for k in mailbox { if k { continue; } p.x = k; }", "(call $for mailbox (lam (k) (if k (unit) (set (field p x) k))))");
+    round(
+        "for k in mailbox { if k { return false; } } true",
+        "(block (let done false) (call $for mailbox (lam (k) (if k (set done true) (unit))) done) (if done false true))",
+    );
+    round(
+        "if p.a { let ctx = 1; if ctx { return; } } else { return; } ctx",
+        "(if (field p a) (block (let ctx_2 1) (if ctx_2 (unit) ctx)) (unit))",
+    );
+}
+
+#[test]
+fn a_reference_that_changes_nothing_stays_a_copy() {
+    round("let X { a, b } = p; *a = b.len();", "(block (let (ps X ((a a) (b b))) p) (set (field p X.a) (method len b)))");
+    round("p.x += f(p) + p.v.len();", "(set (field p x) (op + (field p x) (op + (call f p) (method len (field p v)))))");
+}
+
+#[test]
+fn the_text_is_linear_in_the_source_or_refused() {
+    let size = |statement: &str, count| lower(Item::Round, ROUND, &statement.repeat(count), &[]).0.len();
+    for statement in ["if p.a { if p.b { return; } p.x = 1; }", "if p.a && p.o? { p.x = 1; } else { p.y = p.x + 2; }"] {
+        assert!((2 * size(statement, 10)..4 * size(statement, 10)).contains(&size(statement, 30)), "{statement}");
+    }
+    let doubling = "let f = || 1;".to_string() + &"let f = || f() + f();".repeat(30);
+    refused(&doubling, "the closures of this function are called too often");
+    refused(&"if p.a { return; } p.x = 1;".repeat(210), "`update` has expressions that are nested more than 200 deep");
+    refused(&"let Some(k) = p.o else { return };".repeat(410), "`update` has expressions that are nested more than 200 deep");
+}
+
+#[test]
+fn signatures_outside_the_subset() {
     let check = |sig: &str, message: &str| {
         let (_, _, errors) = lower(Item::Helper, sig, "1", &[]);
         assert_eq!(errors.messages()[0].lines().next(), Some(message), "{sig}");
     };
-    check("fn f(p: &mut X)", "a function that changes its argument is not pure");
-    check("fn f(&mut self)", "a method that changes `self` is not pure");
-    check("fn f((a, b): (V, V))", "a pattern as a parameter is outside the subset");
+    check("fn f(p: &mut X) -> &mut V", "a `&mut` as a result is outside the subset");
+    check("fn f(mut p: &mut X)", "a `&mut` parameter that is itself `mut` is outside the subset");
     let (_, _, errors) = lower(Item::Helper, "fn f(a: usize) -> usize", "f(a)", &[]);
     assert!(errors.messages()[0].starts_with("recursion is outside the subset"));
 }

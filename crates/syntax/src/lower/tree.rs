@@ -45,6 +45,10 @@ impl Tree {
         Tree { head: head.to_string(), at: at.to_string(), word: word.to_string(), parts }
     }
 
+    pub fn some(at: &str, value: Tree) -> Tree {
+        Tree::new("variant", at, "Some", vec![Tree::new(FIELD_VALUE, "", "0", vec![value])])
+    }
+
     pub fn is_atom(&self) -> bool {
         self.head == ATOM
     }

@@ -1,0 +1,86 @@
+//! Each case of `pass/control.rs` has the same result as text and as compiled code, on random states.
+
+#[path = "pass/control.rs"]
+#[rustfmt::skip]
+#[allow(clippy::all, clippy::pedantic)]
+mod source;
+
+use heardof::core::Program;
+use heardof::core::datum::Datum;
+use heardof::core::machine::{Machine, Moment, Native};
+use heardof::prelude::*;
+use source::{Control, Pair, Role};
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+const CASES: usize = 83;
+const STATES: usize = 120;
+
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, k: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) as usize % k
+    }
+
+    fn small(&mut self) -> usize {
+        self.below(4)
+    }
+
+    fn many<T, C: FromIterator<T>>(&mut self, one: impl Fn(&mut Self) -> T) -> C {
+        (0..self.below(5)).map(|_| one(self)).collect()
+    }
+
+    fn state(&mut self, case: usize) -> Control {
+        Control {
+            case,
+            a: self.small(),
+            b: self.small(),
+            byte: [0, 1, 128, 255][self.small()],
+            signed: [i32::MIN, -5, -1, 0, 7, i32::MAX][self.below(6)],
+            flag: self.small() < 2,
+            o: self.below(5).checked_sub(1),
+            v: self.many(Self::small),
+            w: self.many(Self::small),
+            pairs: self.many(|random| (random.small(), random.small())),
+            pair: Pair { x: self.small(), y: self.small() },
+            m: self.many(|random| (random.small(), random.small())),
+            lists: self.many(|random| (random.small(), random.many(Self::small))),
+            set: self.many(Self::small),
+            role: match self.below(3) {
+                0 => Role::Idle,
+                1 => Role::Voter(self.small(), self.small() < 2),
+                _ => Role::Leader { next: self.many(Self::small), term: self.small() },
+            },
+        }
+    }
+}
+
+#[test]
+fn the_text_of_each_case_means_what_its_code_does() {
+    let native = Native::<Control>::new().unwrap_or_else(|e| panic!("{e}"));
+    let program = Program::new(native.algorithm()).unwrap_or_else(|e| panic!("{e}"));
+    let (id, parameters) = (Pid::new(0), ().to_datum());
+    let phase = Phase::new(0);
+    let at =
+        Moment { id, n: 1, round: 0, phase, coordinator: id, parameters: &parameters, coin: false, request: None, drew: Cell::new(false) };
+    let step = |machine: &dyn Machine, state: &Datum| {
+        let sent = machine.send(0, state, &at).map(|outbox| outbox.message_to(id).cloned());
+        (sent.ok(), machine.update(0, state, &Mailbox::default(), &at).ok())
+    };
+    let mut wrong = BTreeMap::new();
+    for case in 0..CASES {
+        let (mut random, mut has_effect) = (Random(case as u64), false);
+        for _ in 0..STATES {
+            let state = random.state(case).to_datum();
+            let (code, text) = (step(&native, &state), step(&program, &state));
+            has_effect |= code.1.as_ref().is_some_and(|next| *next != state);
+            if code != text {
+                wrong.insert(case, format!("case {case} in {state}:\n  code {code:?}\n  text {text:?}"));
+            }
+        }
+        assert!(has_effect, "case {case} never changes the state");
+    }
+    assert!(wrong.is_empty(), "{}", wrong.into_values().collect::<Vec<_>>().join("\n"));
+}

@@ -1,0 +1,23 @@
+//! A loop without a bound.
+
+mod base;
+use base::*;
+
+pub struct R;
+
+#[round]
+impl Round<X> for R {
+    type Message = u64;
+    fn send(p: &X, _: &Ctx) -> Outbox<u64> {
+        broadcast(p.x)
+    }
+    fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
+        for k in 0.. {
+            if k > p.x {
+                break;
+            }
+        }
+    }
+}
+
+fn main() {}
