@@ -13,7 +13,7 @@ use source::{Control, Pair, Role};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
-const CASES: usize = 83;
+const CASES: usize = 84;
 const STATES: usize = 120;
 
 struct Random(u64);

@@ -185,6 +185,7 @@ impl Round<Control> for Step {
             80 => { let mut pairs = vec![p.pair]; let e = &mut pairs[0]; e.x = e.swap() + 5; p.pair = pairs[0]; }
             81 => if let Role::Leader { next, term } = &mut p.role { next.push(bump(term)); },
             82 => { let mut k = p.a; let mut lists = vec![vec![0]; 5]; lists[k].push(bump(&mut k)); p.v = lists[p.a].clone(); }
+            83 => p.m.retain(|k, x| *x > 0 && *k != p.a),
             _ => {}
         }
     }

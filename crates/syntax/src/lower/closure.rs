@@ -7,7 +7,7 @@ use super::expr::strip;
 use super::flow::{StoredClosure, StoredParameter};
 use super::hygiene::untagged;
 use super::names::segments;
-use super::scope::Shape;
+use super::scope::{Borrowed, Shape};
 use super::text::{Step, preceded};
 use super::tree::may_change;
 use super::types::{CLOSURE_PARAMETER, UNKNOWN, ascribed, has_name, names_a_type};
@@ -33,6 +33,16 @@ impl Lower<'_> {
         }
     }
 
+    /// Whether `e` is a closure whose number of parameters is not the digit `kind`.
+    pub(super) fn has_other_arity(&self, e: &Expr, kind: char) -> bool {
+        let arity = match strip(e) {
+            Expr::Reference(reference) => return self.has_other_arity(&reference.expr, kind),
+            Expr::Closure(closure) => Some(closure.inputs.len()),
+            e => self.root(e).and_then(|(variable, ..)| Some(self.flow.closures.get(&variable)?.parameters.len())),
+        };
+        arity.is_some_and(|arity| kind.to_string() != arity.to_string())
+    }
+
     /// The closure that `e` is, or one with `arity` parameters that calls it.
     pub(super) fn as_closure<'e>(&self, e: &'e Expr, arity: usize) -> Option<Cow<'e, ExprClosure>> {
         match strip(e) {
@@ -43,17 +53,19 @@ impl Lower<'_> {
         }
     }
 
-    /// `|x, (a, _)| body` as an argument of an operation. It cannot change the variables around it.
-    pub(super) fn closure(&mut self, e: &ExprClosure, arity: usize) -> String {
+    /// `|x, (a, _)| body` as an argument of an operation. It cannot change the variables around it, nor its second
+    /// parameter if the operation `lends_second` mutably, as `retain` of a map does.
+    pub(super) fn closure(&mut self, e: &ExprClosure, arity: usize, lends_second: bool) -> String {
         self.check_head(e, arity);
         let parts = self.frozen(|lower| {
             lower.scoped(|lower| {
                 let mut steps = vec![];
-                let parameter = |pat: &Pat| match pat {
-                    Pat::Type(typed) => plain("typed", [lower.parameter(pat, &mut steps), quoted(&tidy(typed.ty.to_token_stream()))]),
-                    _ => lower.parameter(pat, &mut steps),
+                let lent = Shape::Reference(Borrowed { place: None, kind: Variable::Alias });
+                let parameter = |(k, pat): (usize, &Pat)| {
+                    let text = lower.parameter(pat, if lends_second && k == 1 { &lent } else { &Shape::Value }, &mut steps);
+                    if let Pat::Type(typed) = pat { plain("typed", [text, quoted(&tidy(typed.ty.to_token_stream()))]) } else { text }
                 };
-                let parameters: Vec<String> = e.inputs.iter().map(parameter).collect();
+                let parameters: Vec<String> = e.inputs.iter().enumerate().map(parameter).collect();
                 let mut body = lower.closure_body(e, &steps);
                 // The IR keeps the spelling of a parameter's type. The ascription lets the reader resolve an alias in it.
                 for (k, input) in e.inputs.iter().enumerate() {
@@ -77,12 +89,12 @@ impl Lower<'_> {
         }
     }
 
-    fn parameter(&mut self, pat: &Pat, steps: &mut Vec<Step>) -> String {
+    fn parameter(&mut self, pat: &Pat, shape: &Shape, steps: &mut Vec<Step>) -> String {
         if names_a_type(pat) {
             let help = "write it behind the pattern: `|x: u8|`";
             self.errors.add(pat, "a type inside the pattern of a parameter is outside the subset", help);
         }
-        self.pattern(pat, &Shape::Value, steps)
+        self.pattern(pat, shape, steps)
     }
 
     fn closure_body(&mut self, e: &ExprClosure, steps: &[Step]) -> String {
@@ -158,7 +170,7 @@ impl Lower<'_> {
     fn stored_parameter(&mut self, pat: &Pat, steps: &mut Vec<Step>) -> StoredParameter {
         let written = if let Pat::Type(typed) = pat { Some(&*typed.ty) } else { None };
         StoredParameter {
-            pattern: self.parameter(pat, steps),
+            pattern: self.parameter(pat, &Shape::Value, steps),
             ty: written.filter(|ty| is_complete(ty)).map_or(UNKNOWN.to_string(), |ty| self.written(ty)),
             is_shared: matches!(written, Some(Type::Reference(reference)) if reference.mutability.is_none()),
         }

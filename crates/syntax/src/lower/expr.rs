@@ -1,7 +1,7 @@
 //! Expressions. [`Lower::expr`] knows every kind; [`reject`](super::reject) has the words for those outside the subset.
 
 use super::hygiene::untagged;
-use super::text::{method, op, unit};
+use super::text::{ARRAY, method, op, unit};
 use super::types::{INTEGERS, ascribed, erased, unsupported_number};
 use super::{HOLE, Lower, MAX_RECURSION, Variable, reject};
 use crate::sexp::{list, named};
@@ -51,7 +51,7 @@ impl Lower<'_> {
             }
             Expr::Index(e) => self.index(e),
             Expr::Range(e) => self.range(e),
-            Expr::Array(_) | Expr::Repeat(_) => self.array(e, e.span()),
+            Expr::Array(_) | Expr::Repeat(_) => ascribed(ARRAY, e.span(), self.array(e, e.span())),
             Expr::Cast(e) => self.cast(e),
             Expr::Binary(e) => self.binary(e),
             Expr::Assign(e) => self.assign(e),

@@ -4,10 +4,10 @@
 //! [`Lower::finished`] then runs the passes that leave the forms of the IR.
 
 use super::exits::Exits;
-use super::text::{Step, lambda, none, some_pattern, unit};
+use super::text::{ARRAY, Step, lambda, none, some_pattern, unit};
 use super::tree::Tree;
 use super::{HOLE, Lower, hygiene};
-use crate::sexp::{list, plain};
+use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 use quote::ToTokens;
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,6 +84,7 @@ impl Lower<'_> {
         let Some(mut tree) = tree.filter(|_| self.errors.len() == count && !self.is_too_deep) else { return HOLE.to_string() };
         hygiene::resolve_aliases(&mut tree, &self.flow.aliases);
         hygiene::resolve_deferred(&mut tree, &self.flow.deferred);
+        drop_array_types(&mut tree);
         let mut exits = Exits { id: self.flow.id, outbox: self.flow.outbox.take(), nesting: 0, is_too_deep: false };
         exits.eliminate(&mut tree);
         self.is_too_deep |= exits.is_too_deep;
@@ -191,6 +192,18 @@ impl Lower<'_> {
         let variable = self.fresh(name);
         steps.push(Step::Bind(variable.clone(), value));
         variable
+    }
+}
+
+/// Removes the types of array literals from a body without a default.
+fn drop_array_types(body: &mut Tree) {
+    if !body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default")) {
+        let array = quoted(ARRAY);
+        body.rewrite(&mut |node| {
+            if node.is("ascribe", &array) {
+                *node = node.parts.remove(0);
+            }
+        });
     }
 }
 

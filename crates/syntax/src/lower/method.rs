@@ -79,7 +79,8 @@ impl Lower<'_> {
         let is_function = |(k, argument)| self.is_closure(argument) || takes_closure(k) && self.names_function(argument, name);
         let functions: Vec<bool> = e.args.iter().enumerate().map(is_function).collect();
         let values = "e".repeat(e.args.len());
-        let fitting = shapes.iter().find(|shape| shape.chars().map(|kind| kind != 'e').eq(functions.iter().copied()));
+        let fitting = shapes.iter().filter(|shape| shape.chars().map(|kind| kind != 'e').eq(functions.iter().copied()));
+        let fitting = fitting.min_by_key(|shape| shape.chars().zip(&e.args).filter(|(kind, e)| self.has_other_arity(e, *kind)).count());
         // The user's methods take no closures, and may have any name.
         let Some(shape) = fitting.copied().or((!functions.contains(&true)).then_some(values.as_str())) else {
             self.errors.add(&e.method, format!("`{name}` does not take these arguments"), ways(name, shapes));
@@ -92,7 +93,7 @@ impl Lower<'_> {
                 Some((closure, arity)) => self.scoped(|lower| {
                     let earlier: Vec<&str> = texts.iter().map(String::as_str).chain([receiver]).collect();
                     lower.capture(&closure, &earlier, steps);
-                    lower.closure(&closure, arity)
+                    lower.closure(&closure, arity, name == "retain")
                 }),
                 // `unwrap_or` and its like return their argument, so a mutable reference would become a value.
                 None if builtins::may_keep_argument(name, e.args.len()) => self.value(argument),
@@ -137,7 +138,7 @@ impl Lower<'_> {
         let argument = |(kind, e): (char, &Expr)| {
             let Some(arity) = kind.to_digit(10) else { return self.read(e) };
             match self.as_closure(e, arity as usize) {
-                Some(closure) => self.closure(&closure, arity as usize),
+                Some(closure) => self.closure(&closure, arity as usize, false),
                 None if self.is_unknown(e) => HOLE.to_string(),
                 None => self.refuse(e, format!("`{name}` takes a closure here"), ways(name, shapes)),
             }

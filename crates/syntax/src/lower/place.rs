@@ -111,7 +111,8 @@ impl Lower<'_> {
             Variable::Value | Variable::Closure => reject::place(format!("`{name}` is not mutable")),
             _ if k < self.floor => reject::frozen(name),
             _ => {
-                let help = "change the place itself; if alternatives bind the name, write an arm for each".to_string();
+                let help =
+                    "write an arm for each alternative that binds it; for `retain`, change the values in a `for` loop first".to_string();
                 (format!("`{name}` does not point to one place that can change here"), help)
             }
         };

@@ -358,6 +358,7 @@ fn changes_behind_references_are_refused() {
     refused("f(p.m.entry(1).or_default());", "this mutable reference is outside the subset as an argument");
     refused("let s = &mut p.v[1..];", "a change of a slice is outside the subset");
     refused("match &mut p.x { K::A(k) | K::B(k) => *k = 1 }", "`k` does not point to one place that can change here");
+    refused("p.m.retain(|_, mut v| { v.x = 1; true });", "`v` does not point to one place that can change here");
     refused("if let Some(v) = mailbox.min() { v.x = 1; }", "`v` is not mutable");
     refused("let mut v = &p.x; *v = 1;", "what this reference points to cannot be changed");
     refused("mailbox.min().insert(1);", "this expression cannot be changed");

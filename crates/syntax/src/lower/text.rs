@@ -9,6 +9,8 @@ use proc_macro2::Span;
 pub const CHANGEABLE: &str = ".&mut";
 /// Marks an argument that is a mutable reference, but that the call must not change.
 pub const UNCHANGEABLE: &str = ".&mut-part";
+/// The type of an array literal. Inference needs it only to refuse a default, which would be an empty sequence.
+pub const ARRAY: &str = "[_; _]";
 
 /// What precedes an expression, as a statement or as a conjunct of a condition.
 #[derive(Clone)]

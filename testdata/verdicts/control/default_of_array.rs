@@ -1,0 +1,41 @@
+// expect: check -n 1 => exit 0 2
+// The default of an array has its length.
+use heardof::prelude::*;
+#[derive(State)]
+pub struct P {
+    pub x: usize,
+    pub v: Vec<usize>,
+    pub done: bool,
+}
+#[process]
+impl Process for P {
+    type Input = ();
+    type Rounds = (A,);
+    fn init(_: (), _: &Context) -> Self {
+        Self { x: 0, v: vec![1, 2, 3], done: false }
+    }
+}
+pub struct A;
+#[round]
+impl Round<P> for A {
+    type Message = ();
+    fn send(_: &P, _: &Context) -> Outbox<()> {
+        silent()
+    }
+    fn update(p: &mut P, _: &Mailbox<()>, _: &Context) {
+        if p.done {
+            return;
+        }
+        p.done = true;
+        let mut pair = [1, 2];
+        std::mem::take(&mut pair);
+        p.x = pair.len();
+    }
+}
+#[spec]
+impl P {
+    #[property]
+    pub fn claim(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].done || s[i].x == 2)
+    }
+}
