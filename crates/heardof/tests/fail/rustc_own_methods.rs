@@ -1,4 +1,4 @@
-//! Methods that rustc would call instead of those that the text knows.
+//! A method that rustc would call instead of the one that the text knows.
 
 mod base;
 use base::*;
@@ -21,30 +21,6 @@ impl Round<X> for R {
     }
     fn update(_: &mut X, _: &Mailbox<u64>, _: &Ctx) {}
     ready!();
-}
-
-#[pure]
-impl AtomicCommit for X {
-    fn vote(&self) -> bool {
-        self.ready
-    }
-    fn decision(&self) -> Option<bool> {
-        None
-    }
-}
-
-impl X {
-    fn vote(&self) -> bool {
-        true
-    }
-}
-
-#[spec(AtomicCommit)]
-impl X {
-    #[property]
-    fn all_vote(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].vote())
-    }
 }
 
 fn main() {}

@@ -50,7 +50,11 @@ impl Lower<'_> {
             Stmt::Expr(e, Some(_)) => self.discarded(e),
             Stmt::Expr(e, None) => self.value(e),
             Stmt::Macro(statement) => self.macro_call(&statement.mac),
-            Stmt::Item(item) => self.refuse(item, "an item inside a function is outside the subset", "move it out of the function"),
+            Stmt::Item(item) => self.refuse(
+                item,
+                "an item inside a function is outside the subset",
+                "move it out of the function; a function or a constant needs `#[pure]` there",
+            ),
         };
         Statement::Plain(vec![text])
     }

@@ -16,6 +16,7 @@ impl Lower<'_> {
     /// The value that `patterns` are matched against, after `steps`.
     pub(super) fn subject(&mut self, e: &Expr, patterns: &[&Pat], steps: &mut Vec<Step>) -> (String, Shape) {
         match strip(e) {
+            e if self.is_unknown(e) => (self.value(e), Shape::Reference(Borrowed { place: None, kind: Variable::Unknown })),
             e if self.holds_mutable_reference(e) => self.with_references(e, steps),
             e if patterns.iter().any(|pattern| has_ref_mut(pattern)) => {
                 let place = self.place(e, Used::Repeatedly, steps);

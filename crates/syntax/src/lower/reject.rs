@@ -28,7 +28,7 @@ pub fn expression(e: &Expr) -> Words {
         }
         Expr::Closure(_) => closure_value(),
         Expr::Let(_) => words("`let` can be a condition only in an `if`", "write `if let .. = .. { .. } else { .. }`, or a `match`"),
-        Expr::Const(_) => outside("`const` blocks are", "declare a `const` item"),
+        Expr::Const(_) => outside("`const` blocks are", "declare a `#[pure] const`"),
         Expr::Infer(_) => words("`_` is not a value", "write the value"),
         _ => outside("this expression is", ""),
     }
@@ -98,7 +98,9 @@ pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words
     if name == "component" {
         return Some(composition());
     }
-    let foreign = builtins::FOREIGN.iter().find(|(foreign, _)| *foreign == name).filter(|_| takes_closure || arguments == 0);
+    // The user's methods take no closures, and may have the other names.
+    let converts = matches!(name, "to_string" | "as_str" | "into" | "try_into");
+    let foreign = builtins::FOREIGN.iter().find(|(foreign, _)| *foreign == name).filter(|_| takes_closure || arguments == 0 && converts);
     if let Some((_, help)) = foreign {
         return Some(outside(&format!("`{name}` is"), help));
     }
@@ -116,14 +118,14 @@ pub fn path(name: &Name) -> Words {
     match name {
         Name::Constant(name) => words(
             format!("the constant `{name}` is outside the subset: the tools cannot read its value"),
-            "write the number, or make it a field of the parameters: `ctx.parameters().limit`",
+            "write the number, or declare it as a `#[pure] const`",
         ),
         Name::Some | Name::Result(_) | Name::Builtin(_) | Name::Own(_) | Name::Associated(..) | Name::Standard(_) | Name::Qualified => {
             function_value()
         }
         Name::Helper(name) => words(
             format!("`{name}` is not a variable of this function"),
-            format!("if it is a function, write the closure: `|x| {name}(x)`; if it is a static, make it a field of the parameters"),
+            "if it is a function, call it; if it is a static, make it a `#[pure] const` with a name in upper case",
         ),
         Name::None | Name::Variant(_) | Name::Struct(_) => outside("this path is", ""),
     }
@@ -139,12 +141,14 @@ pub fn callee(name: &Name) -> Words {
         Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => composition(),
         Name::Associated(owner, function) => outside(
             &format!("the associated function `{owner}::{function}` is"),
-            &format!("write a `#[pure] fn {function}(..)` and call it, or the method form `a.{function}(b)` if the language has it"),
+            &format!("build a collection with `new()`, `vec![..]` or `collect()`; call a method as `a.{function}(b)`"),
         ),
-        Name::Standard(name) => outside(&format!("`{name}` is"), "write the method form, `a.max(b)`, or a `#[pure] fn`"),
+        Name::Standard(name) => {
+            outside(&format!("`{name}` is"), "write the method form, such as `a.max(b)`, or the statements that it stands for")
+        }
         Name::Result(name) => outside(&format!("`{name}` is"), "write an `Option`, or an enum with `#[derive(Data)]`"),
         Name::Constant(name) => outside(&format!("a call of `{name}` is"), "write a `#[pure] fn`"),
-        Name::Qualified => outside("`<T as Trait>::f(..)` is", "write a `#[pure] fn`"),
+        Name::Qualified => outside("`<T as Trait>::f(..)` is", "write the method form, `a.f(b)`"),
         Name::None => words("`None` takes no value", "write `None`"),
         _ => outside("this call is", "write a `#[pure] fn`"),
     }

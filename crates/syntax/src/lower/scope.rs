@@ -53,7 +53,7 @@ pub(super) enum Shape {
 pub(super) struct Borrowed {
     /// The place, if it can be changed here.
     pub place: Option<String>,
-    /// [`Variable::Alias`] or [`Variable::Part`].
+    /// What a variable that binds it is.
     pub kind: Variable,
 }
 

@@ -1,9 +1,13 @@
-//! A constant.
+//! A function of the round type without `#[pure]`.
 
 mod base;
 use base::*;
 
-pub const MOST: u64 = 3;
+impl R {
+    fn twice(k: u64) -> u64 {
+        2 * k
+    }
+}
 
 pub struct R;
 
@@ -14,7 +18,7 @@ impl Round<X> for R {
         broadcast(p.x)
     }
     fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
-        p.ready = p.x > MOST;
+        p.x = Self::twice(p.x);
     }
 }
 

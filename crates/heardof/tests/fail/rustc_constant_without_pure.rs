@@ -1,13 +1,9 @@
-//! A function of the round type.
+//! A constant without `#[pure]`.
 
 mod base;
 use base::*;
 
-impl R {
-    fn twice(k: u64) -> u64 {
-        2 * k
-    }
-}
+pub const MOST: u64 = 3;
 
 pub struct R;
 
@@ -18,7 +14,7 @@ impl Round<X> for R {
         broadcast(p.x)
     }
     fn update(p: &mut X, _: &Mailbox<u64>, _: &Ctx) {
-        p.x = Self::twice(p.x);
+        p.ready = p.x > MOST;
     }
 }
 
