@@ -6,9 +6,11 @@ use super::expr::{operation, strip};
 use super::place::Used;
 use super::text::{CHANGEABLE, Step, UNCHANGEABLE, has_exit, preceded, unit};
 use super::tree::Tree;
+use super::types::has_name;
 use super::{Item, Lower, Variable};
 use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
+use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprAssign, ExprBinary};
 
@@ -56,7 +58,7 @@ impl Lower<'_> {
         let (at, mut steps) = (e.op.span(), vec![]);
         let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
-        let is_ordered = self.is_constant(&e.right) || steps.is_empty() && self.leaves_alone(&mut value, &place);
+        let is_ordered = self.is_constant(&e.right) || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
         let value = if is_ordered { value } else { self.first(value, &mut steps) };
         preceded(at, &steps, list("set", at, [place.clone(), operation(at, symbol, &place, &value)]))
     }
@@ -68,12 +70,13 @@ impl Lower<'_> {
         variable
     }
 
-    /// Whether the number at `place` can be read before `value`. A helper that gets the whole state of `update` by its name loses the
-    /// permission to change it.
-    fn leaves_alone(&self, value: &mut String, place: &str) -> bool {
+    /// Whether the number at `place` can be read before `value`, the text of `source`. A helper that gets the whole state of `update` by
+    /// its name loses the permission to change it.
+    fn leaves_alone(&self, source: &Expr, value: &mut String, place: &str) -> bool {
         let (Some(mut tree), Some(place)) = (Tree::parse(value), Tree::parse(place)) else { return true };
+        let is_by_name = self.rules.item == Item::Round && !has_name(source.to_token_stream(), &["mut"]);
         tree.rewrite(&mut |node| {
-            let is_helper = node.head == "call" && !node.word.contains("::") && self.rules.item == Item::Round;
+            let is_helper = node.head == "call" && !node.word.contains("::") && is_by_name;
             for argument in node.parts.iter_mut().filter(|_| is_helper) {
                 if argument.is_changeable() && argument.parts[0].is_atom() && self.is_parameter(&argument.parts[0].word) {
                     argument.word = quoted(UNCHANGEABLE);

@@ -10,7 +10,7 @@ use super::names::segments;
 use super::scope::{Borrowed, Shape};
 use super::text::{Step, preceded};
 use super::tree::may_change;
-use super::types::{CLOSURE_PARAMETER, UNKNOWN, ascribed, has_name, names_a_type};
+use super::types::{CLOSURE_PARAMETER, ascribed, has_name, names_a_type};
 use super::{HOLE, Lower, Variable, builtins};
 use crate::sexp::{list, names, plain, quoted, tidy};
 use quote::{ToTokens, format_ident};
@@ -20,6 +20,9 @@ use syn::{Expr, ExprCall, ExprClosure, ExprPath, Ident, Pat, PatIdent, ReturnTyp
 
 /// How many bytes the calls of closures in variables may add to a function. Closures that call each other multiply.
 const MAX_INLINED_BYTES: usize = 200_000;
+
+/// The type of an inlined parameter or result that the closure does not write. It is no name, so that nothing resolves it.
+const UNTYPED: &str = "a parameter or result of the closure";
 
 /// The types and traits of the standard library whose methods a path can name.
 const STANDARD_OWNERS: [&str; 10] = ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
@@ -154,7 +157,7 @@ impl Lower<'_> {
             let parameters: Vec<StoredParameter> = e.inputs.iter().map(|pat| lower.stored_parameter(pat, &mut bindings)).collect();
             let body = lower.closure_body(e, &bindings);
             let is_typed = matches!(&e.output, ReturnType::Type(_, ty) if is_complete(ty));
-            StoredClosure { parameters, body: if is_typed { body } else { ascribed(UNKNOWN, e.span(), body) }, is_mutable, is_stale: false }
+            StoredClosure { parameters, body: if is_typed { body } else { ascribed(UNTYPED, e.span(), body) }, is_mutable, is_stale: false }
         };
         let closure = self.scoped(|lower| {
             lower.capture(e, &[], steps);
@@ -171,7 +174,7 @@ impl Lower<'_> {
         let written = if let Pat::Type(typed) = pat { Some(&*typed.ty) } else { None };
         StoredParameter {
             pattern: self.parameter(pat, &Shape::Value, steps),
-            ty: written.filter(|ty| is_complete(ty)).map_or(UNKNOWN.to_string(), |ty| self.written(ty)),
+            ty: written.filter(|ty| is_complete(ty)).map_or(UNTYPED.to_string(), |ty| self.written(ty)),
             is_shared: matches!(written, Some(Type::Reference(reference)) if reference.mutability.is_none()),
         }
     }

@@ -403,6 +403,7 @@ fn exits_become_branches() {
 #[test]
 fn a_reference_that_changes_nothing_stays_a_copy() {
     round("let X { a, b } = p; *a = b.len();", "(block (let (ps X ((a a) (b b))) p) (set (field p X.a) (method len b)))");
+    round("p.x += f(&mut *p);", "(block (let value (call f p)) (set (field p x) (op + (field p x) value)))");
     round("p.x += f(p) + p.v.len();", "(set (field p x) (op + (field p x) (op + (call f p) (method len (field p v)))))");
 }
 
