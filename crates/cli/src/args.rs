@@ -212,6 +212,9 @@ pub struct Prove {
     /// translation to formulas, the explanation of a counterexample, and the search of --infer
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     pub timeout: Duration,
+    /// Gives every condition its whole timeout, even after another one is refuted. --certificates implies this
+    #[arg(long, conflicts_with_all = ["list", "show", "infer"])]
+    pub keep_going: bool,
     /// The seed of the solver's choices
     #[arg(long, default_value = "0", value_name = "NUMBER")]
     pub solver_seed: u32,

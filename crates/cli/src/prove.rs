@@ -21,7 +21,7 @@ use heardof_prove::crosscheck::{Disagreement, Report};
 use heardof_prove::explain;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::minimal::minimise;
-use heardof_prove::prove::{self, Proof, Settings};
+use heardof_prove::prove::{self, Proof, Settings, Shortcuts};
 use heardof_prove::requirement::Requirements;
 use heardof_prove::solver::{self, Choice};
 use html::ProofPage;
@@ -176,7 +176,10 @@ fn prove_these(
         let (k, total) = (counts[which].fetch_add(1, Ordering::Relaxed) + 1, problems[which].conditions.len());
         bar.set_message(format!("{}: {k} of {total}, {}", algorithms[which].entry.name, proof.name));
     };
-    let proved = prove::prove_each(problems, settings, &done, &mut |which, proofs| {
+    let mut shortcuts = Shortcuts::default();
+    shortcuts.stop_at_refutation = !args.keep_going && args.certificates.is_none();
+    shortcuts.early_quantifiers = !args.asks_for_proofs();
+    let proved = prove::prove_each_with(problems, settings, shortcuts, &done, &mut |which, proofs| {
         let one = bar.suspend(|| report(&algorithms[which], args, &problems[which], proofs, settings, since, found));
         (since, reported) = (now(), std::mem::replace(&mut reported, Ok(())).and(one));
     });
@@ -196,10 +199,10 @@ fn report(
     found: &mut Found,
 ) -> Result<(), Failure> {
     let failed = |e: solver::SolverError| Failure::usage(e.to_string());
-    found.known.learn(&entry.name, &proofs);
     if args.certificates.is_some() {
         prove::make_certifiable(problem, &mut proofs, settings).map_err(failed)?;
     }
+    found.known.learn(&entry.name, &proofs);
     if args.asks_for_proofs() {
         minimise(&mut proofs, settings).map_err(failed)?;
     }

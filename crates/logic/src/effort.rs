@@ -17,16 +17,29 @@ pub const SLACK: u32 = 3;
 
 /// The work done so far by all users of this counter, in nanoseconds of an idle machine.
 #[derive(Clone, Debug, Default)]
-pub struct Effort(Arc<AtomicU64>);
+pub struct Effort {
+    done: Arc<AtomicU64>,
+    /// How much longer than [`SLACK`] times its budget an attempt may take on the clock.
+    allowance: Duration,
+}
 
 impl Effort {
+    /// The same counter, for attempts that may take `allowance` longer on the clock. Without it a short attempt ends by the clock whenever
+    /// the machine is busy for a moment.
+    pub fn allowing(&self, allowance: Duration) -> Effort {
+        Effort { allowance, ..self.clone() }
+    }
+    /// The outer limit of an attempt with this budget.
+    pub fn clock_limit(&self, budget: Duration) -> Duration {
+        budget.saturating_mul(SLACK).saturating_add(self.allowance)
+    }
     /// Adds what was done.
     pub fn add(&self, work: Duration) {
-        self.0.fetch_add(u64::try_from(work.as_nanos()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        self.done.fetch_add(u64::try_from(work.as_nanos()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
     /// Measures from now on.
     pub fn meter(&self) -> Meter {
-        Meter { from: self.0.load(Ordering::Relaxed), effort: self.clone(), clock: Stopwatch::start() }
+        Meter { from: self.done.load(Ordering::Relaxed), effort: self.clone(), clock: Stopwatch::start() }
     }
 }
 
@@ -45,11 +58,11 @@ impl Meter {
     }
     /// The work since the start.
     pub fn work(&self) -> Duration {
-        Duration::from_nanos(self.effort.0.load(Ordering::Relaxed).saturating_sub(self.from))
+        Duration::from_nanos(self.effort.done.load(Ordering::Relaxed).saturating_sub(self.from))
     }
     /// What is left of a budget; nothing, if the clock has reached the outer limit.
     pub fn left(&self, budget: Duration) -> Duration {
-        let late = self.clock.elapsed() >= budget.saturating_mul(SLACK);
+        let late = self.clock.elapsed() >= self.effort.clock_limit(budget);
         if late { Duration::ZERO } else { budget.saturating_sub(self.work()) }
     }
     /// Whether a budget is used up.
@@ -73,5 +86,15 @@ mod tests {
         effort.add(second);
         assert!(meter.exceeds(second) && !meter.exceeds(second * 2));
         assert!(meter.exceeds(Duration::ZERO), "nothing is left of nothing");
+    }
+
+    #[test]
+    fn an_allowance_keeps_the_clock_from_ending_a_short_attempt() {
+        let (budget, effort) = (Duration::from_micros(1), Effort::default());
+        let (strict, patient) = (effort.meter(), effort.allowing(Duration::from_secs(3600)).meter());
+        while !strict.exceeds(budget) {}
+        assert_eq!(patient.left(budget), budget);
+        effort.add(budget);
+        assert!(patient.exceeds(budget), "work still ends it");
     }
 }

@@ -4,6 +4,8 @@
 //! processes n = 1, 2, …; the formulas are expanded for it (`expand`), its answer is read into a [`Model`] (`extract`) and then validated
 //! by [`evaluate`], which knows nothing of the expansion. **Only a validated model is ever reported.**
 //!
+//! Where there are collections ([`crate::keys`]), short ones are tried first, and those of the state are finite.
+//!
 //! Elements of opaque sorts are interchangeable, so of models that differ by a permutation of them only one is searched (`expand`).
 //!
 //! What a model means. Processes and opaque sorts are finite, and quantifiers over them try everything. Numbers (`Int`, `Value`, `Time`)
@@ -29,9 +31,10 @@ pub use model::{Element, Model, Table};
 pub use tight::tightest;
 pub use zero::from_zero;
 
+use crate::keys::{self, Classes};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
-use expand::{Expander, Scope};
+use expand::{Expander, Scope, Short};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -46,6 +49,11 @@ pub const MOST_ENTRIES: usize = 20_000;
 pub const MOST_MEMBERS_FOR_SUBSETS: u32 = 6;
 /// How many different numbers are tried.
 pub const MOST_NUMBERS: usize = 64;
+
+/// The bounds on the lengths and keys of collections that are tried before all numbers are.
+const LONGEST: [i64; 2] = [2, 3];
+/// The largest number that is tried together with these bounds.
+const MOST_SHORT_NUMBER: i64 = 8;
 
 /// What to look for.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -100,29 +108,67 @@ impl fmt::Display for Obstacle {
 /// When the solver is gone.
 pub fn search(solver: &mut Solver, terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Result<Outcome, SolverError> {
     let mut failures = Vec::new();
-    for n in sizes.from.max(1)..=sizes.to {
-        for scope in scopes(terms, formulas, n) {
-            match attempt(solver, terms, formulas, &scope) {
-                Ok(Some(model)) => return Ok(Outcome::Found(Box::new(model))),
-                Ok(None) => {}
-                Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
-                Err(obstacle) => failures.push(format!("n = {n}: {obstacle}")),
-            }
+    for scope in universes(terms, formulas, sizes) {
+        match attempt(solver, terms, formulas, &scope) {
+            Ok(Some(model)) => return Ok(Outcome::Found(Box::new(model))),
+            Ok(None) => {}
+            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
+            Err(obstacle) => failures.push(format!("n = {}: {obstacle}", scope.frame.n)),
         }
     }
     Ok(Outcome::NotFound(failures))
+}
+
+/// As [`search`], but all questions together take about `budget` of work. The first `skipped` universes are left out, and those that
+/// turn out to have no model are added to this number: a later search of the same sizes continues where this one ended.
+///
+/// # Errors
+/// When the solver is gone.
+pub fn resume(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    sizes: &Sizes,
+    budget: Duration,
+    skipped: &mut usize,
+) -> Result<Option<Box<Model>>, SolverError> {
+    let meter = solver.effort().meter();
+    for (k, scope) in universes(terms, formulas, sizes).into_iter().enumerate().skip(*skipped) {
+        if meter.exceeds(budget) {
+            break;
+        }
+        solver.set_limit(meter.left(budget));
+        let outcome = attempt(solver, terms, formulas, &scope);
+        match outcome {
+            Ok(Some(model)) => return Ok(Some(Box::new(model))),
+            Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
+            Err(Obstacle::Undecided(_)) => {}
+            Ok(None) | Err(_) => *skipped += usize::from(k == *skipped),
+        }
+    }
+    Ok(None)
+}
+
+/// The universes of all sizes, in the order in which they are tried: the shortest collections first, then the fewest processes.
+fn universes(terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Vec<Scope> {
+    let mut all: Vec<Scope> = (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
+    all.sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
+    all
 }
 
 /// One question: a model of this size, judged.
 fn attempt(solver: &mut Solver, terms: &Terms, formulas: &[Term], scope: &Scope) -> Result<Option<Model>, Obstacle> {
     let mut expander = Expander::new(terms, scope);
     let mut expanded = Vec::new();
-    for &formula in formulas {
-        let ground = expander.expand(formula)?;
+    for (k, &formula) in formulas.iter().enumerate() {
+        let ground = expander.formula(formula, k + 1 == formulas.len())?;
         if *expander.ground.node(ground) == TermNode::Bool(false) {
             return Ok(None);
         }
         expanded.push(ground);
+    }
+    if scope.short.is_some() {
+        expander.declare(&mentioned(terms, formulas).functions)?;
     }
     expanded.extend(expander.well_sorted()?);
     expanded.extend(expander.canonical()?);
@@ -166,9 +212,20 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
         let symbol = |fun: &&Fun| terms.symbol(**fun);
         let tells = |fun: &&Fun| symbol(fun).result.is_number() && symbol(fun).arguments.iter().all(|sort| *sort == Sort::Process);
         let witnesses = if bounded { vec![] } else { mentioned.functions.iter().filter(tells).copied().collect() };
-        Scope { frame: Model { n, opaque, numbers: numbers.clone(), tables: BTreeMap::new() }, bounded, witnesses }
+        Scope { frame: Model { n, opaque, numbers: numbers.clone(), tables: BTreeMap::new() }, bounded, witnesses, short: None }
     };
-    let mut scopes = vec![scope(roomy.clone(), true)];
+    let mut scopes = vec![];
+    if keys::occur(terms, formulas) {
+        let classes = Classes::new(terms, [formulas]);
+        for longest in LONGEST {
+            let mut short = Scope { short: Some(Short { classes: classes.clone(), longest }), ..scope(roomy.clone(), true) };
+            // Enough for a term of office in each entry and one more. Large numerals are mostly the limits of types.
+            let largest = numbers.range(..=MOST_SHORT_NUMBER).last().copied().unwrap_or(0).max(longest + 1);
+            short.frame.numbers = (-1..=largest).collect();
+            scopes.push(short);
+        }
+    }
+    scopes.push(scope(roomy.clone(), true));
     if mentioned.sorts.iter().any(|s| matches!(s, Sort::Opaque(_))) {
         scopes.extend([1, 2].map(|size| scope(vec![size; roomy.len()], true)));
     }

@@ -23,6 +23,7 @@ mod instances;
 pub mod lp;
 mod model;
 mod needed;
+mod plan;
 mod price;
 mod relevant;
 mod rows;
@@ -33,11 +34,12 @@ mod values;
 
 use crate::clause::Clauses;
 use crate::effort::Meter;
+use crate::keys::{self, Classes};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
-use instances::{Bounds, Instance, Instances};
+use instances::{Bounds, Instance, Instances, Rank};
 use model::{Model, Value};
 pub use needed::{needed, needed_parts};
 use price::Pricer;
@@ -208,7 +210,10 @@ impl<'a> Engine<'a> {
         let someone = terms.constant(someone);
         let meter = solvers.0.effort().meter();
         let pricer = Pricer::new(solvers.1, terms.constant(probe));
-        let constants = clauses.list.iter().flat_map(|c| ground_terms(terms, c.matrix)).collect::<BTreeSet<Term>>();
+        let classes = classes(terms, clauses);
+        let mut generations = Generations::default();
+        generations.keyed = classes.is_some();
+        let constants = clauses.list.iter().flat_map(|c| ground_terms(terms, c.matrix, generations.keyed)).collect::<BTreeSet<Term>>();
         Ok(Engine {
             terms,
             clauses,
@@ -218,8 +223,8 @@ impl<'a> Engine<'a> {
             options,
             meter,
             facts: Vec::new(),
-            instances: Instances::default(),
-            generations: Generations::default(),
+            instances: Instances::new(classes),
+            generations,
             given: BTreeSet::new(),
             unprimed,
             constants: constants.into_iter().collect(),
@@ -314,7 +319,7 @@ impl<'a> Engine<'a> {
     }
 
     /// The false instances of the lowest cost.
-    fn assert_instances(&mut self, mut falsified: Vec<(u32, Instance)>) {
+    fn assert_instances(&mut self, mut falsified: Vec<(Rank, Instance)>) {
         falsified.sort();
         let lowest = falsified[0].0;
         let mut of_clause: BTreeMap<usize, usize> = BTreeMap::new();
@@ -353,6 +358,7 @@ impl<'a> Engine<'a> {
                 _ => relevant.walk(&mut walk, fact.formula, true, true),
             }
         }
+        relevant.offer_keys(self.terms, model, &mut self.generations, &self.constants);
         let processes = relevant.terms.entry(Sort::Process).or_default();
         if processes.is_empty() {
             processes.insert(self.someone, 0);
@@ -404,8 +410,27 @@ fn unprimed(terms: &Terms) -> BTreeMap<Fun, Fun> {
     primed.filter_map(|(fun, s)| Some((fun, terms.find(s.name.trim_end_matches('_'))?))).collect()
 }
 
-/// Closed subterms of a matrix that may stand for variables; of the numerals those that a function is applied to.
-fn ground_terms(terms: &Terms, matrix: Term) -> Vec<Term> {
+/// The classes of the numbers in the clauses, if there are collections.
+fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
+    let mut formulas: Vec<Term> = clauses.list.iter().map(|clause| clause.matrix).collect();
+    let bodies = clauses.definitions.values().map(|definition| definition.body);
+    if !keys::occur(terms, &formulas.iter().copied().chain(bodies).collect::<Vec<_>>()) {
+        return None;
+    }
+    for (&functor, definition) in &clauses.definitions {
+        let parameters: Vec<Term> = definition.parameters.iter().map(|&v| terms.var(v)).collect();
+        let (element, set) = (terms.var(definition.element), terms.app(functor, &parameters));
+        let member = terms.member(element, set);
+        formulas.push(terms.eq(member, definition.body));
+    }
+    let mut classes = Classes::new(terms, formulas.iter().map(std::slice::from_ref));
+    classes.groups = clauses.list.len();
+    Some(classes)
+}
+
+/// Closed subterms of a matrix that may stand for variables. Numerals, and sums if there are collections, only where a function is applied
+/// to them.
+fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
     let mut found = Vec::new();
     let mut seen = BTreeSet::new();
     let mut pending = vec![matrix];
@@ -419,7 +444,10 @@ fn ground_terms(terms: &Terms, matrix: Term) -> Vec<Term> {
             if !terms.facts(term).open && sort != Sort::Bool && sort.element().is_none() && Some(*fun) != n {
                 found.push(term);
             }
-            found.extend(list.iter().filter(|&&argument| matches!(terms.node(argument), TermNode::Int(_))));
+            found.extend(list.iter().filter(|&&argument| match terms.node(argument) {
+                TermNode::Add(_) => keyed && !terms.facts(argument).open,
+                node => matches!(node, TermNode::Int(_)),
+            }));
         }
         pending.extend(terms.children(term));
     }

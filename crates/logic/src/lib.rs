@@ -5,6 +5,7 @@
 //! | [`term`] | typed formulas |
 //! | [`pieces`], [`eliminate`], [`clause`] | a formula as conjuncts, without needless quantifiers, as clauses |
 //! | [`ground`] | the engine that instantiates clauses and counts |
+//! | [`keys`] | which numbers are keys of collections |
 //! | [`finite`] | models with few elements |
 //! | [`solver`], [`sexp`] | the process of an SMT solver, and its syntax |
 //! | [`smtlib`], [`solve`] | SMT-LIB files, and their answers |
@@ -20,6 +21,7 @@ pub mod ground;
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
+pub mod keys;
 pub mod limit;
 pub mod pieces;
 pub mod sexp;

@@ -31,7 +31,7 @@ pub use error::SolverError;
 pub use locate::locate;
 
 use crate::clock::Stopwatch;
-use crate::effort::{Effort, SLACK};
+use crate::effort::Effort;
 use crate::sexp::{self, Sexp};
 use process::{Process, Silence};
 use std::collections::BTreeMap;
@@ -260,7 +260,7 @@ impl Solver {
             Brand::Z3 => {
                 let resources = (limit.as_nanos() / NANOSECONDS).clamp(1, u32::MAX as u128 - 1);
                 self.send(&format!("(set-option :rlimit {resources})"));
-                self.send(&format!("(set-option :timeout {})", milliseconds(limit.saturating_mul(SLACK))));
+                self.send(&format!("(set-option :timeout {})", milliseconds(self.effort.clock_limit(limit))));
             }
             Brand::Cvc5 => self.send(&format!("(set-option :tlimit-per {})", milliseconds(limit))),
         }
@@ -313,7 +313,7 @@ impl Solver {
 
     /// Asks, and counts what it took.
     fn measured(&mut self, question: &str) -> Result<Vec<Sexp>, SolverError> {
-        let limit = self.limit.saturating_mul(SLACK).saturating_add(self.grace);
+        let limit = self.effort.clock_limit(self.limit).saturating_add(self.grace);
         if self.brand == Brand::Cvc5 {
             let clock = Stopwatch::start();
             let answers = self.ask(question, limit);

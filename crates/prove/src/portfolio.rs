@@ -21,6 +21,19 @@ pub(crate) enum Attempt {
     Ground(Slice, Manner),
     /// The ground engine with the pieces of hypotheses that suffice for so many processes, when there are such.
     Core(u32, Manner),
+    /// The ground engine with the conjuncts on which the goal depends.
+    Conjuncts(Cone, Manner),
+}
+
+/// A choice of conjuncts; each contains the one before. All have the definitions that the goal needs, and differ in the invariants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Cone {
+    /// Of those of [`Cone::Universal`] the ones that speak of no field besides those in the goal, its invariant and these definitions.
+    Narrow,
+    /// Of those of [`Cone::Wide`] the ones that do not claim that something exists, and the invariant that the goal is about.
+    Universal,
+    /// Those that are connected with the goal by common fields.
+    Wide,
 }
 
 /// A choice of hypotheses; each contains the one before.
@@ -50,42 +63,97 @@ pub(crate) enum Manner {
     Strict,
 }
 
-/// What is tried before all else where the text has lemmas.
-pub(crate) const BY_LEMMAS: (Attempt, u32) = (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4);
-/// What is tried first where the goal does not count: most such conditions take a few hundredths of a second, and for the others it
-/// matters most to leave out what is not needed.
-pub(crate) const FIRST: [(Attempt, u32); 2] = [(Attempt::Ground(Slice::Universal, Manner::Plain), 1), (Attempt::Core(2, Manner::Heavy), 3)];
-/// What is tried then where a number is a parameter: two or three processes show little, as n > 4·f leaves no room for f = 1 then.
-/// Elsewhere four processes are not tried, as that takes a second.
-pub(crate) const PARAMETRIC: [(Attempt, u32); 3] =
-    [(Attempt::Ground(Slice::Universal, Manner::Plain), 20), (Attempt::Core(4, Manner::Heavy), 24), (Attempt::Large, 160)];
-/// One pass of attempts, with their shares of its time. Passes follow each other, each with another seed and [`GROWTH`] times as long,
-/// until the time is up: most conditions need a fraction of a second, and the random factor is large, so that a restart pays.
-pub(crate) const PASS: [(Attempt, u32); 14] = [
-    (Attempt::Ground(Slice::Universal, Manner::Plain), 20),
-    (Attempt::Core(2, Manner::Plain), 4),
-    (Attempt::Core(3, Manner::Plain), 4),
-    (Attempt::Ground(Slice::Spoken, Manner::Heavy), 8),
-    (Attempt::Ground(Slice::Universal, Manner::Heavy), 40),
-    (Attempt::Quantified, 4),
-    (Attempt::Finite(2), 4),
-    (Attempt::Ground(Slice::All, Manner::Plain), 8),
-    (Attempt::Finite(4), 8),
-    (Attempt::Tight, 12),
-    (Attempt::Ground(Slice::All, Manner::Heavy), 8),
-    (Attempt::Ground(Slice::Spoken, Manner::Few), 8),
-    (Attempt::Ground(Slice::All, Manner::Few), 8),
-    (Attempt::Ground(Slice::Spoken, Manner::Strict), 8),
+/// What decides which attempts suit a condition.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Profile {
+    /// Its goal contains a cardinality.
+    pub counts: bool,
+    /// It speaks of collections with numbers as keys.
+    pub keyed: bool,
+    pub has_lemmas: bool,
+    pub has_steps: bool,
+    /// A number is a parameter.
+    pub parametric: bool,
+    /// It is about definedness.
+    pub defined: bool,
+    /// A proof by the solver's quantifiers is as welcome as any.
+    pub hasty: bool,
+}
+
+/// An attempt, its shares of the time, and the conditions that get it.
+pub(crate) type Entry = (Attempt, u32, fn(&Profile) -> bool);
+
+/// The first stage: most conditions take a few hundredths of a second, and most false ones have a counterexample with three processes.
+/// For the others it matters most to leave out what is not needed.
+const GLANCE: &[Entry] = &[
+    (Attempt::Rounds, 40, |p| p.has_steps),
+    (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
+    (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
+    (Attempt::Ground(Slice::Universal, Manner::Plain), 1, |p| !p.keyed && !p.counts),
+    (Attempt::Ground(Slice::Universal, Manner::Plain), 4, |p| !p.keyed && p.counts),
+    (Attempt::Conjuncts(Cone::Narrow, Manner::Plain), 1, |p| p.keyed),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 1, |p| p.keyed),
+    (Attempt::Core(2, Manner::Heavy), 3, |_| true),
+    (Attempt::Quantified, 1, |p| p.hasty && !p.counts),
+    (Attempt::Core(3, Manner::Plain), 4, |p| !p.parametric || p.keyed),
+];
+/// One pass of attempts, each a stage of its own. Passes follow each other, each with another seed and [`GROWTH`] times as long, until the
+/// time is up: the random factor is large, so that a restart pays.
+const PASS: &[Entry] = &[
+    (Attempt::Rounds, 40, |p| p.has_steps),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 4, |p| p.keyed),
+    (Attempt::Finite(3), 8, |p| p.keyed),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),
+    (Attempt::Quantified, 4, |p| p.hasty && p.keyed && !p.counts),
+    (Attempt::Core(2, Manner::Heavy), 12, |p| p.keyed),
+    (Attempt::Core(3, Manner::Heavy), 16, |p| p.keyed),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Heavy), 20, |p| p.keyed),
+    (Attempt::Ground(Slice::Universal, Manner::Plain), 20, |p| !p.keyed),
+    // Two or three processes show little where n > 4·f leaves no room for f = 1. Elsewhere four are not tried, as that takes a second.
+    (Attempt::Core(4, Manner::Heavy), 24, |p| p.parametric && !p.keyed),
+    (Attempt::Large, 160, |p| p.parametric && !p.keyed),
+    (Attempt::Quantified, 4, |p| p.hasty && !p.keyed && !p.counts),
+    (Attempt::Core(2, Manner::Plain), 4, |p| !p.keyed),
+    (Attempt::Core(3, Manner::Plain), 4, |p| !p.keyed),
+    (Attempt::Finite(3), 8, |p| !p.keyed),
+    (Attempt::Ground(Slice::Spoken, Manner::Heavy), 8, |p| !p.keyed),
+    (Attempt::Ground(Slice::Universal, Manner::Heavy), 40, |p| !p.keyed),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 8, |p| !p.keyed),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Few), 8, |p| p.keyed),
+    (Attempt::Quantified, 4, |p| !p.hasty || p.counts),
+    (Attempt::Ground(Slice::All, Manner::Plain), 8, |_| true),
+    (Attempt::Finite(4), 8, |_| true),
+    (Attempt::Core(4, Manner::Heavy), 24, |p| p.parametric && p.keyed),
+    (Attempt::Tight, 12, |_| true),
+    (Attempt::Ground(Slice::All, Manner::Heavy), 8, |_| true),
+    (Attempt::Ground(Slice::Spoken, Manner::Few), 8, |p| !p.keyed),
+    (Attempt::Ground(Slice::All, Manner::Few), 8, |p| !p.keyed),
+    (Attempt::Ground(Slice::Spoken, Manner::Strict), 8, |_| true),
 ];
 /// What the first pass ends with for a condition about definedness: `8 - n` is undefined only from nine processes on.
-pub(crate) const LARGE_SYSTEMS: (Attempt, u32) = (Attempt::Large, 16);
+const LARGE_SYSTEMS: Entry = (Attempt::Large, 16, |p| p.defined);
 /// The most passes. In the later ones every attempt has the whole timeout, so only attempts that give up by themselves get that far.
-pub(crate) const MAX_PASSES: u32 = 12;
-/// What each pass begins with where a condition has steps, which share the time.
-pub(crate) const STEPS: (Attempt, u32) = (Attempt::Rounds, 40);
+const MAX_PASSES: usize = 12;
 /// One share of the first pass.
 pub(crate) const SHARE: Duration = Duration::from_millis(125);
 pub(crate) const GROWTH: u32 = 3;
+
+/// The pass to which a stage belongs, and its attempts; none after the last stage. The stages are the same for all conditions.
+pub(crate) fn stage(number: usize) -> Option<(u32, &'static [Entry])> {
+    let Some(later) = number.checked_sub(1) else { return Some((0, GLANCE)) };
+    let (pass, position) = (later / (PASS.len() + 1), later % (PASS.len() + 1));
+    let entries = match PASS.get(position) {
+        Some(entry) => std::slice::from_ref(entry),
+        None if pass == 0 => &[LARGE_SYSTEMS],
+        None => &[],
+    };
+    (pass < MAX_PASSES).then_some((pass as u32, entries))
+}
+
+/// All attempts with their shares, and those that files of ways from earlier versions may name.
+pub(crate) fn known() -> impl Iterator<Item = (Attempt, u32)> {
+    GLANCE.iter().chain(PASS).chain([&LARGE_SYSTEMS]).map(|&(attempt, shares, _)| (attempt, shares)).chain([(Attempt::Finite(2), 4)])
+}
 
 impl Manner {
     pub(crate) fn options(self, budget: Duration) -> Options {

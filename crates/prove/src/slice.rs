@@ -4,6 +4,8 @@
 //! the round. [`Slice::Spoken`] leaves it out. "The estimates differ, or all vote alike", `(∃i, j. x(i) ≠ x(j)) ∨ ..`, brings two processes
 //! along, with all their heard-of sets; [`Slice::Universal`] leaves it out.
 
+mod cone;
+
 pub use crate::portfolio::Slice;
 
 use crate::condition::{Condition, Hypothesis};
@@ -18,8 +20,7 @@ impl Slice {
         let others = hypotheses.iter().filter(|h| !is_invariant(h)).map(|h| h.formula);
         let spoken: BTreeSet<Fun> = others.chain([refuted.formula]).flat_map(|f| given(terms, f)).collect();
         let fits = |h: &&Hypothesis| {
-            let name = h.origin().invariant().unwrap_or_default();
-            let own = condition.name.split(['/', '.']).any(|part| part == name);
+            let own = is_own(condition, h);
             match self {
                 Slice::All => true,
                 Slice::Lemmas if !is_invariant(h) => {
@@ -37,6 +38,11 @@ impl Slice {
 /// Something the programmer claims, not what the text does.
 fn is_invariant(hypothesis: &Hypothesis) -> bool {
     matches!(hypothesis.origin(), Origin::Invariant(_))
+}
+
+/// Whether it is the invariant that the condition is about.
+fn is_own(condition: &Condition, hypothesis: &Hypothesis) -> bool {
+    hypothesis.origin().invariant().is_some_and(|name| condition.name.split(['/', '.']).any(|part| part == name))
 }
 
 /// The functions that do not change from round to round: inputs, heard-of sets.

@@ -3,7 +3,7 @@
 //! Half of the time of a proof goes into attempts that fail. The same attempt succeeds every time while the algorithm is unchanged, and a
 //! *way* records it in one line. A way proves nothing: the attempt is made again, and if it fails, all others follow.
 
-use crate::portfolio::{Attempt, BY_LEMMAS, FIRST, GROWTH, LARGE_SYSTEMS, PARAMETRIC, PASS, SHARE, STEPS};
+use crate::portfolio::{Attempt, GROWTH, SHARE, known};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
@@ -39,7 +39,6 @@ impl FromStr for Way {
     fn from_str(text: &str) -> Result<Way, String> {
         let (pass, rest) = text.split_once(' ').ok_or_else(|| format!("expected a pass, shares and an attempt, found `{text}`"))?;
         let pass = pass.parse().map_err(|_| format!("expected the number of a pass, found `{pass}`"))?;
-        let known = || [BY_LEMMAS, STEPS, LARGE_SYSTEMS].into_iter().chain(FIRST).chain(PARAMETRIC).chain(PASS);
         let ways = known().map(|(attempt, shares)| Way { attempt, shares, pass });
         ways.into_iter().find(|way| way.to_string() == text).ok_or_else(|| format!("unknown attempt: `{rest}`"))
     }

@@ -8,6 +8,7 @@ mod expressions;
 mod killed;
 mod refutation;
 mod several;
+mod shortcuts;
 mod soundness;
 mod texts;
 mod translation;

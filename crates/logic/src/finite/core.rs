@@ -33,7 +33,7 @@ fn ask(solver: &mut Solver, terms: &Terms, formulas: &[Term], n: u32) -> Result<
     let mut expander = Expander::new(terms, &scope);
     let mut expanded = Vec::new();
     for (k, &formula) in formulas.iter().enumerate() {
-        let ground = expander.expand(formula)?;
+        let ground = expander.formula(formula, k + 1 == formulas.len())?;
         if *expander.ground.node(ground) == TermNode::Bool(false) {
             return Ok(Some(vec![k]));
         }

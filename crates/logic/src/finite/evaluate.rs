@@ -5,6 +5,7 @@
 //!
 //! Worked example: with n = 2, x = (0, 1), `∀v. |{i | x(i) = v}| ≤ 1` is tried for v from −3 to 3 and found true.
 
+mod guards;
 mod range;
 
 use super::model::{Element, Model};
@@ -227,7 +228,11 @@ impl<'a> Evaluation<'a> {
         if !sort.is_number() {
             return self.model.elements(sort).ok_or(Obstacle::Sets);
         }
-        let (low, high) = self.range.interval(self.pebbles.iter().copied(), inside)?;
+        let (low, high) = match self.range.guarded(var) {
+            // One more, so that the outermost numbers are in no set.
+            Some(size) => (-size - 1, size + 1),
+            None => self.range.interval(self.pebbles.iter().copied(), inside)?,
+        };
         Ok((low..=high).map(Element::Number).collect())
     }
 }

@@ -7,9 +7,14 @@
 //! binary digits mark its members. Quantifiers over numbers try the numbers of a [`Scope`] only, and a function of numbers is given one
 //! value for all others: this is a guess, so that a model counts only when `evaluate` has validated it.
 
+mod short;
+
 use super::Obstacle;
 use super::model::{Element, Model};
+use crate::keys::{self, Place};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
+use short::Interval;
+pub(super) use short::Short;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How large the universes are: a [`Model`] without tables.
@@ -21,6 +26,7 @@ pub(super) struct Scope {
     /// If they do not: the functions whose values quantifiers over numbers try as well. Without them `∃v. v = x(p)` would be false wherever
     /// x(p) is another number than those tried.
     pub(super) witnesses: Vec<Fun>,
+    pub(super) short: Option<Short>,
 }
 
 /// What a variable stands for.
@@ -50,13 +56,21 @@ pub(super) struct Expander<'a> {
     pub(super) symbols: BTreeMap<Fun, Fun>,
     environment: BTreeMap<Var, Bound>,
     memo: BTreeMap<(Term, Vec<Bound>), Term>,
+    intervals: BTreeMap<Term, Interval>,
+    /// The formulas that say that an expanded number is at least a constant.
+    bounds: BTreeMap<(Term, i64), Term>,
 }
 
 impl Expander<'_> {
     pub(super) fn new<'a>(source: &'a Terms, scope: &'a Scope) -> Expander<'a> {
-        Expander { source, scope, ground: Terms::new(), symbols: BTreeMap::new(), environment: BTreeMap::new(), memo: BTreeMap::new() }
+        let (symbols, environment, memo, intervals, bounds) = Default::default();
+        Expander { source, scope, ground: Terms::new(), symbols, environment, memo, intervals, bounds }
     }
 
+    /// One of the formulas of a question. The last one is usually a negated goal, whose witnesses break the symmetry of processes.
+    pub(super) fn formula(&mut self, formula: Term, is_last: bool) -> Result<Term, Obstacle> {
+        if is_last && self.scope.short.is_some() { self.first_witnesses(formula, true, 0) } else { self.expand(formula) }
+    }
     /// A formula or a term that is no set.
     pub(super) fn expand(&mut self, term: Term) -> Result<Term, Obstacle> {
         let bound: Vec<Bound> = self.source.free(term).iter().filter_map(|v| self.environment.get(v).cloned()).collect();
@@ -84,6 +98,10 @@ impl Expander<'_> {
                 Bound::Ground(number) => number,
             },
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => self.ground.int(self.scope.frame.n.into()),
+            TermNode::App(fun, list) if self.scope.short.is_some() && list.iter().all(|&t| source.sort(t).element().is_none()) => {
+                let mut arguments = self.all(list)?;
+                self.select(*fun, &mut arguments, 0)
+            }
             TermNode::App(fun, list) => {
                 let arguments = list.iter().map(|&t| self.argument(t)).collect::<Result<Vec<_>, _>>()?;
                 self.apply(*fun, &arguments)
@@ -107,15 +125,15 @@ impl Expander<'_> {
             }
             TermNode::Eq(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
-                self.ground.eq(a, b)
+                self.equal(a, b)
             }
             TermNode::Le(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
-                self.ground.le(a, b)
+                self.below(a, b, false)
             }
             TermNode::Lt(a, b) => {
                 let (a, b) = (self.expand(*a)?, self.expand(*b)?);
-                self.ground.lt(a, b)
+                self.below(a, b, true)
             }
             TermNode::Add(list) => {
                 let parts = self.all(list)?;
@@ -158,9 +176,7 @@ impl Expander<'_> {
     fn quantifier(&mut self, vars: &[Var], body: Term, universal: bool) -> Result<Term, Obstacle> {
         let Some((&var, rest)) = vars.split_first() else { return self.expand(body) };
         let mut parts = Vec::new();
-        let sort = self.source.variable_sort(var);
-        let elements: Vec<Bound> = self.elements(sort)?.into_iter().map(Bound::Element).collect();
-        for tried in elements.into_iter().chain(self.witnesses(sort)?) {
+        for tried in self.tried(var)? {
             self.environment.insert(var, tried);
             let part = self.quantifier(rest, body, universal)?;
             if *self.ground.node(part) == TermNode::Bool(!universal) {
@@ -171,6 +187,15 @@ impl Expander<'_> {
         }
         self.environment.remove(&var);
         Ok(if universal { self.ground.and(parts) } else { self.ground.or(parts) })
+    }
+    /// What a quantified variable ranges over.
+    fn tried(&mut self, var: Var) -> Result<Vec<Bound>, Obstacle> {
+        let sort = self.source.variable_sort(var);
+        let elements = match self.longest(Place::Variable(0, var)) {
+            Some(longest) => (-1..=longest + 1).map(Element::Number).collect(),
+            None => self.elements(sort)?,
+        };
+        Ok(elements.into_iter().map(Bound::Element).chain(self.witnesses(sort)?).collect())
     }
     fn elements(&self, sort: Sort) -> Result<Vec<Element>, Obstacle> {
         match sort.is_number() {
@@ -323,21 +348,27 @@ impl Expander<'_> {
     pub(super) fn well_sorted(&mut self) -> Result<Vec<Term>, Obstacle> {
         let mut conditions = Vec::new();
         for (fun, _) in self.symbols.clone() {
-            let result = self.source.symbol(fun).result;
-            let (low, high) = match self.scope.frame.size(result) {
-                Some(size) => (0, i64::from(size) - 1),
-                None if result.is_number() && self.scope.bounded => {
-                    match (self.scope.frame.numbers.first(), self.scope.frame.numbers.last()) {
-                        (Some(&low), Some(&high)) => (low, high),
-                        _ => continue,
-                    }
-                }
-                None => continue,
-            };
+            conditions.extend(self.finite(fun)?);
+            let Some((low, high)) = self.results(fun) else { continue };
             for key in self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)? {
                 let value = self.entry(fun, &key)?;
                 let (low, high) = (self.ground.int(low), self.ground.int(high));
                 conditions.extend([self.ground.le(low, value), self.ground.le(value, high)]);
+            }
+        }
+        Ok(conditions)
+    }
+    /// That a map or set in the state has finitely many keys: a predicate is false of the numbers that its table does not tell apart.
+    fn finite(&mut self, fun: Fun) -> Result<Vec<Term>, Obstacle> {
+        let symbol = self.source.symbol(fun);
+        let is_free = symbol.role == Role::State || (symbol.role == Role::Given && self.scope.short.is_some());
+        let mut conditions = vec![];
+        if is_free && symbol.result == Sort::Bool && keys::is_collection(symbol) {
+            for key in self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)? {
+                if key.contains(&Element::Elsewhere) {
+                    let entry = self.entry(fun, &key)?;
+                    conditions.push(self.ground.not(entry));
+                }
             }
         }
         Ok(conditions)
@@ -370,7 +401,28 @@ impl Expander<'_> {
     }
     /// The value at one place of a function's table.
     pub(super) fn entry(&mut self, fun: Fun, key: &[Element]) -> Result<Term, Obstacle> {
-        let arguments = key.iter().map(|e| self.literal(e)).collect::<Option<Vec<_>>>().ok_or(Obstacle::TooLarge)?;
+        let arguments = self.place(fun, key)?;
         Ok(self.apply(fun, &arguments))
+    }
+    /// The arguments in `ground` of one place of a function's table, and perhaps of an element of its value.
+    pub(super) fn place(&mut self, fun: Fun, key: &[Element]) -> Result<Vec<Term>, Obstacle> {
+        let symbol = self.source.symbol(fun);
+        let is_selected = symbol.arguments.iter().chain([&symbol.result]).all(|sort| sort.element().is_none());
+        let argument = |(position, element): (usize, &Element)| match element {
+            Element::Number(k) if is_selected && !self.told_apart(fun, position).any(|known| known == *k) => {
+                self.literal(&Element::Elsewhere)
+            }
+            _ => self.literal(element),
+        };
+        key.iter().enumerate().map(argument).collect::<Option<Vec<_>>>().ok_or(Obstacle::TooLarge)
+    }
+    /// Gives each of these functions a table, also those that only occur where the bounds decide a formula.
+    pub(super) fn declare(&mut self, functions: &BTreeSet<Fun>) -> Result<(), Obstacle> {
+        for &fun in functions.iter().filter(|&&fun| self.source.symbol(fun).result.element().is_none()) {
+            if let Some(key) = self.scope.frame.keys(self.source, fun).ok_or(Obstacle::TooLarge)?.first() {
+                self.entry(fun, key)?;
+            }
+        }
+        Ok(())
     }
 }

@@ -59,7 +59,7 @@ fn table(
     for key in &keys {
         for element in &elements {
             let place: Vec<Element> = key.iter().chain(element).cloned().collect();
-            questions.push(question(expander, ground, &place)?);
+            questions.push(question(expander, fun, ground, &place)?);
         }
     }
     let mut values = Vec::new();
@@ -72,8 +72,8 @@ fn table(
 }
 
 /// `(x 0)`: one entry, as a term of the solver.
-fn question(expander: &mut Expander<'_>, ground: Fun, place: &[Element]) -> Result<String, Obstacle> {
-    let arguments = place.iter().map(|e| expander.literal(e)).collect::<Option<Vec<_>>>().ok_or(Obstacle::TooLarge)?;
+fn question(expander: &mut Expander<'_>, fun: Fun, ground: Fun, place: &[Element]) -> Result<String, Obstacle> {
+    let arguments = expander.place(fun, place)?;
     let shown: Vec<String> = arguments
         .iter()
         .map(|&t| match expander.ground.node(t) {

@@ -1,3 +1,5 @@
+mod collections;
+
 use super::evaluate::{Obstacle as Trouble, holds};
 use super::*;
 use crate::smtlib::{Script, read, read_one};
@@ -49,6 +51,14 @@ fn quantifiers_over_all_integers_are_decided() {
         ("(= 3 (set.card (set.comprehension ((v Int)) (and (< 0 v) (< v 4)) v)))", Ok(true)),
         ("(< 0 (set.card (set.comprehension ((v Int)) (< 0 v) v)))", Err(())),
         ("(forall ((v Int)) (= v (set.card (set.comprehension ((w Int)) (and (< 0 w) (< w v)) w))))", Err(())),
+        ("(forall ((v Int)) (=> (and (<= 0 v) (< v 9)) (not (= (* 2 v) 3))))", Ok(true)),
+        ("(forall ((v Int)) (=> (and (<= 0 v) (<= v 9)) (not (= (* 2 v) 18))))", Ok(false)),
+        ("(forall ((v Int)) (=> (and (<= 0 (+ v 9)) (<= v 1)) (not (= (* 2 v) (- 18)))))", Ok(false)),
+        ("(forall ((v Int)) (=> (<= 0 v) (not (= (* 2 v) 3))))", Err(())),
+        ("(exists ((v Int)) (=> (and (<= 0 v) (< v 2)) (= (* 2 v) 3)))", Err(())),
+        ("(exists ((v Int) (w Int)) (and (< 0 v) (< v 4) (<= v w) (< w (+ v 2)) (= (+ v w) 7)))", Ok(true)),
+        ("(exists ((v Int)) (and (< 0 v) (< v 4) (exists ((w Int)) (and (< 0 w) (< w 5) (= (+ v w) 7)))))", Ok(true)),
+        ("(exists ((v Int)) (and (< 0 v) (< v 40) (forall ((w Int)) (or (< w 3) (< (+ v v) w) (< w 78)))))", Ok(true)),
         ("(forall ((X (Set Pid))) (<= (set.card X) 2))", Ok(true)),
         ("(exists ((X (Set Pid)) (Y (Set Pid))) (and (= (set.card X) (set.card Y)) (not (= X Y))))", Ok(true)),
     ] {

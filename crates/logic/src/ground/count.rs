@@ -237,7 +237,9 @@ impl Engine<'_> {
             let distinct = list.into_iter().filter(|&(_, t)| seen.insert(model.value(self.terms, t)));
             pool.insert(sort, distinct.map(|(g, t)| (t, g)).collect());
         }
-        price::instances_at(self.terms, self.clauses, &pool, self.pricer.element, level)
+        // Clauses over keys have too many instances. Where a lemma needs them, it names a witness, which gets those that matter.
+        let is_wanted = |number| !self.instances.ranges_over_keys(number);
+        price::instances_at(self.terms, self.clauses, &pool, self.pricer.element, level, is_wanted)
     }
 
     /// Lemmas without witness against the literals; at most a few with disjoint sets.

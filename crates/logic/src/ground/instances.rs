@@ -2,27 +2,36 @@
 //!
 //! The variables of a clause range over the relevant ground terms of their sorts. The cost of an instance is the largest generation of its
 //! terms, or the sum of the generations of those that make new sets and new terms, if that is more; only instances up to the level are
-//! looked at.
+//! looked at. Where there are collections, a number stands only for the variables of its class ([`crate::keys`]).
 //!
 //! Worked example: in `j ∈ HO(i) ∧ voted(j) ⇒ pick(i) ∈ HO(i)` the new term pick(i) comes from i alone; with i of generation 1 and j of
 //! generation 2 the instance costs 2.
 
 use super::model::{Model, Value};
+use super::plan::{self, Domain, Step};
 use super::relevant::Relevant;
 use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
-use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
+use crate::keys::Classes;
+use crate::term::{Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// An instance: the clause's number and the terms for its variables.
 pub type Instance = (usize, Vec<Term>);
 
+/// The cost of a false instance, and whether one of its keys occurs only in applications that are new to the solver. The lowest are
+/// asserted.
+pub type Rank = (u32, bool);
+
 /// What the search remembers between rounds.
 #[derive(Clone, Debug, Default)]
 pub struct Instances {
     done: BTreeSet<Instance>,
-    making: BTreeMap<usize, Vec<u32>>,
+    /// The steps of each clause that was looked at.
+    plans: Vec<Vec<Step>>,
+    /// The classes of numbers, where there are collections.
+    classes: Option<Classes>,
 }
 
 /// How far to look.
@@ -39,109 +48,106 @@ pub struct Bounds<'a> {
     pub budget: Duration,
 }
 
-/// What it takes on an idle machine to evaluate an instance.
-const INSTANCE: Duration = Duration::from_nanos(1000);
+/// What it takes on an idle machine to compute the value of a term, or to try a term for a variable.
+const EVALUATION: Duration = Duration::from_nanos(50);
 
 impl Bounds<'_> {
     /// Counts what was done, and says whether it was too much.
-    fn used_up(&self, found: &mut Found) -> bool {
-        self.meter.add(INSTANCE * std::mem::take(&mut found.evaluated));
+    fn used_up(&self, model: &mut Model) -> bool {
+        self.meter.add(EVALUATION * std::mem::take(&mut model.computed));
         self.meter.exceeds(self.budget)
     }
 }
 
+/// After how many evaluations the budget is looked at within one clause.
+const EVALUATIONS_PER_CHECK: u32 = 1 << 18;
+
 /// What one look at all clauses found.
 pub struct Found {
-    /// False instances of the lowest cost.
-    pub falsified: Vec<(u32, Instance)>,
+    /// False instances, among them all of the lowest cost.
+    pub falsified: Vec<(Rank, Instance)>,
     /// True instances that speak of cardinalities: their sets matter.
     pub counting: Vec<Instance>,
-    /// How many instances were evaluated since the last clause.
-    evaluated: u32,
 }
 
 impl Instances {
+    /// Nothing is asserted yet.
+    pub fn new(classes: Option<Classes>) -> Instances {
+        Instances { classes, ..Instances::default() }
+    }
+    /// Whether the clause with this number has a variable for the keys of a collection.
+    pub fn ranges_over_keys(&self, number: usize) -> bool {
+        let mut classes = self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
+        self.classes.as_ref().is_some_and(|known| classes.any(|class| known.is_key(class)))
+    }
     /// Marks an instance as asserted.
     pub fn enter(&mut self, instance: Instance) {
         self.done.insert(instance);
     }
 
     /// Looks at every instance up to cost `level`; `None` when the budget is used up.
-    pub fn look(&mut self, terms: &Terms, clauses: &Clauses, model: &mut Model, relevant: &Relevant, bounds: &Bounds<'_>) -> Option<Found> {
-        let pools = pools(terms, model, relevant, bounds);
-        let mut found = Found { falsified: Vec::new(), counting: Vec::new(), evaluated: 0 };
+    pub fn look(
+        &mut self,
+        terms: &mut Terms,
+        clauses: &Clauses,
+        model: &mut Model,
+        relevant: &Relevant,
+        bounds: &Bounds<'_>,
+    ) -> Option<Found> {
+        for (k, clause) in clauses.list.iter().enumerate().skip(self.plans.len()) {
+            // Clauses that the search adds have no classes.
+            let classes = self.classes.as_ref().filter(|classes| k < classes.groups);
+            self.plans.push(plan::steps(terms, k, clause, classes, bounds.counted));
+        }
+        let domains: BTreeSet<Domain> = self.plans.iter().flatten().map(|step| step.domain).collect();
+        let pools = domains.into_iter().map(|domain| (domain, self.pool(terms, model, relevant, bounds, domain))).collect();
+        let found = Found { falsified: Vec::new(), counting: Vec::new() };
+        let mut search = Search { terms, model, bounds, done: &self.done, pools, level: bounds.level, chosen: vec![], found };
         let mut matched = Vec::new();
-        for (k, clause) in clauses.list.iter().enumerate() {
-            if clause.variables.is_empty() {
-                continue;
-            }
-            if bounds.used_up(&mut found) {
+        for (k, clause) in clauses.list.iter().enumerate().filter(|(_, clause)| !clause.variables.is_empty()) {
+            if bounds.used_up(search.model) {
                 return None;
             }
-            let mut chosen = Vec::new();
-            if let Some(pattern) = horn_pattern(terms, clause) {
-                self.match_literals(terms, model, relevant, (k, clause), &pattern, &mut chosen, &mut found);
+            if let Some(pattern) = horn_pattern(search.terms, clause) {
+                self.match_literals(search.terms, search.model, relevant, (k, clause), &pattern, &mut vec![], &mut search.found);
                 matched.push((k, clause));
-                continue;
+            } else {
+                search.extend((k, clause), &self.plans[k], Cost::default())?;
             }
-            let making = self.making.entry(k).or_insert_with(|| making(terms, clause, bounds.counted)).clone();
-            self.extend(terms, model, &pools, bounds.level, (k, clause, &making), &mut chosen, Cost::default(), &mut found);
         }
         // The premise of a transitive relation may be a literal that no formula contains yet. One term for each value will do.
-        if found.falsified.is_empty() && !matched.is_empty() {
-            let pools: BTreeMap<_, _> = pools.into_iter().map(|(sort, pool)| (sort, one_each(pool))).collect();
+        if search.found.falsified.is_empty() && !matched.is_empty() {
+            search.pools.values_mut().for_each(one_each);
             for (k, clause) in matched {
-                if bounds.used_up(&mut found) {
-                    return None;
-                }
-                let making = vec![0; clause.variables.len()];
-                self.extend(terms, model, &pools, bounds.level, (k, clause, &making), &mut vec![], Cost::default(), &mut found);
+                let steps: Vec<Step> = self.plans[k].iter().map(|step| Step { making: 0, ..step.clone() }).collect();
+                search.extend((k, clause), &steps, Cost::default())?;
             }
         }
-        Some(found)
+        Some(search.found)
     }
 
-    #[expect(clippy::too_many_arguments, reason = "the recursion's state; a struct of them would be named after this function")]
-    fn extend(
-        &self,
-        terms: &Terms,
-        model: &mut Model,
-        pools: &BTreeMap<Sort, Vec<(Term, Value, u32)>>,
-        level: u32,
-        clause: (usize, &Clause, &[u32]),
-        chosen: &mut Vec<(Var, Term, Value)>,
-        cost: Cost,
-        found: &mut Found,
-    ) {
-        let (number, of, making) = clause;
-        let Some(&variable) = of.variables.get(chosen.len()) else {
-            let arguments: Vec<Term> = chosen.iter().map(|&(_, t, _)| t).collect();
-            if self.done.contains(&(number, arguments.clone())) {
-                return;
+    /// The terms for the variables of a domain, the oldest first.
+    fn pool(&self, terms: &Terms, model: &mut Model, relevant: &Relevant, bounds: &Bounds<'_>, (sort, class): Domain) -> Vec<Candidate> {
+        let classes = self.classes.as_ref().zip(class);
+        let mut pool = vec![];
+        for (&term, &generation) in relevant.terms.get(&sort).into_iter().flatten() {
+            let is_key = relevant.keys.contains(&term);
+            let fits = classes.is_none_or(|(classes, class)| classes.of_term(terms, term).is_none_or(|own| own == class));
+            if fits && generation <= bounds.level {
+                pool.push(Candidate { term, value: model.value(terms, term), generation, is_key, offset: None });
             }
-            let bound: Vec<(Var, Value)> = chosen.iter().map(|&(v, _, value)| (v, value)).collect();
-            found.evaluated += 1;
-            if model.value_with(terms, of.matrix, &bound) == 0 {
-                found.falsified.push((cost.total(), (number, arguments)));
-            } else if terms.facts(of.matrix).counts {
-                found.counting.push((number, arguments));
-            }
-            return;
-        };
-        for &(term, value, generation) in pools.get(&terms.variable_sort(variable)).map_or(&[][..], Vec::as_slice) {
-            let cost = cost.with(generation, making[chosen.len()]);
-            if cost.total() > level {
-                continue;
-            }
-            chosen.push((variable, term, value));
-            self.extend(terms, model, pools, level, clause, chosen, cost, found);
-            chosen.pop();
         }
+        pool.sort_by_key(|candidate| (candidate.generation, candidate.term));
+        // With keys there are too many combinations of equal terms.
+        if bounds.most < usize::MAX || self.classes.is_some() {
+            one_each(&mut pool);
+        }
+        pool
     }
 
     /// A clause `p(u, v) ∧ q(v, w) ⇒ ..` over values is matched on the relevant literals: enumerating all triples of values to find
     /// the few that a transitive relation speaks of would be most of the work.
-    #[expect(clippy::too_many_arguments, reason = "as above")]
+    #[expect(clippy::too_many_arguments, reason = "the recursion's state; a struct of them would be named after this function")]
     fn match_literals(
         &self,
         terms: &Terms,
@@ -156,11 +162,9 @@ impl Instances {
         let Some((&first, rest)) = pattern.split_first() else {
             let arguments: Vec<Term> =
                 of.variables.iter().map(|v| chosen.iter().find(|c| c.0 == *v).expect("the pattern has every variable").1).collect();
-            let bound: Vec<(Var, Value)> = chosen.iter().map(|&(v, _, value)| (v, value)).collect();
-            found.evaluated += 1;
-            let fresh = !self.done.contains(&(number, arguments.clone()));
-            if fresh && model.value_with(terms, of.matrix, &bound) == 0 {
-                found.falsified.push((0, (number, arguments)));
+            chosen.iter().for_each(|&(variable, _, value)| model.assign(variable, value));
+            if !model.holds(terms, of.matrix) && !self.done.contains(&(number, arguments.clone())) {
+                found.falsified.push(((0, false), (number, arguments)));
             }
             return;
         };
@@ -190,6 +194,101 @@ impl Instances {
     }
 }
 
+/// A term for a variable.
+#[derive(Clone, Copy)]
+struct Candidate {
+    term: Term,
+    /// What is subtracted from the term: see [`Step::offsets`].
+    offset: Option<Term>,
+    value: Value,
+    generation: u32,
+    /// Whether a function is applied to the term.
+    is_key: bool,
+}
+
+/// The enumeration of instances for one model.
+struct Search<'a> {
+    terms: &'a mut Terms,
+    model: &'a mut Model,
+    bounds: &'a Bounds<'a>,
+    done: &'a BTreeSet<Instance>,
+    pools: BTreeMap<Domain, Vec<Candidate>>,
+    /// The highest cost that is still of interest.
+    level: u32,
+    /// The terms of the steps so far.
+    chosen: Vec<Candidate>,
+    found: Found,
+}
+
+impl Search<'_> {
+    /// Tries all terms for the remaining variables; `None` when the budget is used up.
+    fn extend(&mut self, clause: (usize, &Clause), steps: &[Step], cost: Cost) -> Option<()> {
+        let Some(step) = steps.get(self.chosen.len()) else {
+            self.judge(clause, steps, cost);
+            return Some(());
+        };
+        if self.model.computed > EVALUATIONS_PER_CHECK && self.bounds.used_up(self.model) {
+            return None;
+        }
+        for candidate in self.candidates(step) {
+            let cost = cost.with(candidate.generation, step.making);
+            if cost.total() > self.level {
+                continue;
+            }
+            self.model.assign(step.variable, candidate.value);
+            self.model.computed += 1;
+            if !step.decisive.iter().any(|&(part, decides)| self.model.holds(self.terms, part) == decides) {
+                self.chosen.push(candidate);
+                self.extend(clause, steps, cost)?;
+                self.chosen.pop();
+            }
+        }
+        Some(())
+    }
+    fn candidates(&mut self, step: &Step) -> Vec<Candidate> {
+        let pool = &self.pools[&step.domain];
+        let mut candidates = pool.clone();
+        for &offset in &step.offsets {
+            let distance = self.model.value(self.terms, offset);
+            let shifted = |key: &Candidate| Candidate { offset: Some(offset), value: key.value.saturating_sub(distance), ..*key };
+            let is_new = |new: &Candidate| !pool.iter().any(|old| old.value == new.value && old.generation <= new.generation);
+            candidates.extend(pool.iter().filter(|candidate| candidate.is_key).map(shifted).filter(is_new));
+        }
+        candidates
+    }
+    /// Notes the chosen instance if it is false or counts.
+    fn judge(&mut self, (number, clause): (usize, &Clause), steps: &[Step], cost: Cost) {
+        let holds = self.model.holds(self.terms, clause.matrix);
+        if holds && !self.terms.facts(clause.matrix).counts {
+            return;
+        }
+        let instance = (number, self.arguments(clause, steps));
+        if self.done.contains(&instance) {
+            return;
+        }
+        if holds {
+            return self.found.counting.push(instance);
+        }
+        let is_matched = |step: &Step| step.triggers.is_empty() || step.triggers.iter().any(|&t| self.model.knows(self.terms, t));
+        let is_matched = steps.iter().all(is_matched);
+        self.level = cost.total();
+        self.found.falsified.push(((cost.total(), !is_matched), instance));
+    }
+    /// The chosen terms, in the order of the clause's variables.
+    fn arguments(&mut self, clause: &Clause, steps: &[Step]) -> Vec<Term> {
+        let mut map: Vec<(Var, Term)> = vec![];
+        for (step, candidate) in steps.iter().zip(&self.chosen) {
+            let term = candidate.offset.map_or(candidate.term, |offset| {
+                let offset = self.terms.substitute(offset, &map);
+                let difference = self.terms.minus(candidate.term, offset);
+                plan::normal(self.terms, difference)
+            });
+            map.push((step.variable, term));
+        }
+        clause.variables.iter().map(|v| map.iter().find(|(own, _)| own == v).expect("every variable has a step").1).collect()
+    }
+}
+
 /// What the terms chosen so far cost.
 #[derive(Clone, Copy, Default)]
 struct Cost {
@@ -203,28 +302,6 @@ impl Cost {
     }
     fn total(self) -> u32 {
         self.largest.max(self.making)
-    }
-}
-
-/// How much each variable of a clause counts: not at all unless it occurs in sets that are counted or under Skolem functions, whose
-/// instances make new sets and new terms.
-fn making(terms: &Terms, clause: &Clause, counted: u32) -> Vec<u32> {
-    let mut made = BTreeMap::new();
-    made_from(terms, clause.matrix, counted, &mut made);
-    clause.variables.iter().map(|v| made.get(v).copied().unwrap_or(0)).collect()
-}
-
-fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut BTreeMap<Var, u32>) {
-    let mut enter = |weight: u32| {
-        terms.free(term).iter().for_each(|v| {
-            let known = found.entry(*v).or_insert(0);
-            *known = weight.max(*known);
-        });
-    };
-    match terms.node(term) {
-        TermNode::Card(_) => enter(counted),
-        TermNode::App(fun, _) if terms.symbol(*fun).role == Role::Skolem => enter(1),
-        _ => terms.children(term).into_iter().for_each(|c| made_from(terms, c, counted, found)),
     }
 }
 
@@ -249,29 +326,12 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
 }
 
-/// The terms of each sort with their value and generation.
-fn pools(terms: &Terms, model: &mut Model, relevant: &Relevant, bounds: &Bounds<'_>) -> BTreeMap<Sort, Vec<(Term, Value, u32)>> {
-    let mut pools: BTreeMap<Sort, Vec<(Term, Value, u32)>> = BTreeMap::new();
-    for (&sort, list) in &relevant.terms {
-        let pool = pools.entry(sort).or_default();
-        for (&term, &generation) in list {
-            if generation <= bounds.level {
-                pool.push((term, model.value(terms, term), generation));
-            }
-        }
-        pool.sort_by_key(|&(term, _, generation)| (generation, term));
-        if bounds.most < usize::MAX {
-            *pool = one_each(std::mem::take(pool));
-        }
-    }
-    pools
-}
-
-/// The first term of each value.
-fn one_each(mut pool: Vec<(Term, Value, u32)>) -> Vec<(Term, Value, u32)> {
+/// Keeps the first term of each value.
+fn one_each(pool: &mut Vec<Candidate>) {
+    let keys: BTreeSet<Value> = pool.iter().filter(|candidate| candidate.is_key).map(|candidate| candidate.value).collect();
     let mut seen = BTreeSet::new();
-    pool.retain(|&(_, value, _)| seen.insert(value));
-    pool
+    pool.retain(|candidate| seen.insert(candidate.value));
+    pool.iter_mut().for_each(|candidate| candidate.is_key = keys.contains(&candidate.value));
 }
 
 /// The instance as a formula.

@@ -46,15 +46,22 @@ struct Table {
 #[derive(Clone, Debug, Default)]
 pub struct Model {
     tables: BTreeMap<Key, Table>,
-    memo: Vec<Option<Value>>,
+    /// The values of terms, each with the time at which it was computed.
+    memo: Vec<Option<(Value, u64)>>,
+    /// The values of variables, each with the time at which it was assigned.
+    variables: Vec<(Value, u64)>,
+    /// The number of assignments so far.
+    time: u64,
+    /// How many values were computed.
+    pub computed: u32,
 }
 
 impl Model {
     /// The model in which the application terms of `values` have these values. Arguments must come before what is applied to them.
     pub fn new(terms: &Terms, values: &[(Term, Value)]) -> Model {
-        let mut model = Model { tables: BTreeMap::new(), memo: vec![None; terms.len()] };
+        let mut model = Model { memo: vec![None; terms.len()], ..Model::default() };
         for &(term, value) in values {
-            model.memo[term.0 as usize] = Some(value);
+            model.memo[term.0 as usize] = Some((value, 0));
         }
         for &(term, value) in values {
             if let Some((key, arguments)) = application(terms, term) {
@@ -75,34 +82,50 @@ impl Model {
         model
     }
 
-    /// The value of a closed term.
+    /// The value of a term whose free variables have been assigned.
     pub fn value(&mut self, terms: &Terms, term: Term) -> Value {
         let k = term.0 as usize;
         if self.memo.len() <= k {
             self.memo.resize(terms.len(), None);
         }
-        if let Some(value) = self.memo[k] {
+        if let Some((value, time)) = self.memo[k]
+            && terms.free(term).iter().all(|v| self.variables[v.0 as usize].1 <= time)
+        {
             return value;
         }
-        let value = self.compute(terms, term, &[]);
-        self.memo[k] = Some(value);
+        let value = self.compute(terms, term);
+        self.memo[k] = Some((value, self.time));
         value
     }
-    /// Whether a closed formula is true.
+    /// Whether a formula is true.
     pub fn holds(&mut self, terms: &Terms, formula: Term) -> bool {
         self.value(terms, formula) != 0
     }
-    /// The value of a term whose free variables have the values of `bound`.
-    pub fn value_with(&mut self, terms: &Terms, term: Term, bound: &[(Var, Value)]) -> Value {
-        if terms.facts(term).open { self.compute(terms, term, bound) } else { self.value(terms, term) }
+    /// Gives a variable a value.
+    pub fn assign(&mut self, variable: Var, value: Value) {
+        let k = variable.0 as usize;
+        if self.variables.len() <= k {
+            self.variables.resize(k + 1, (0, 0));
+        }
+        if self.variables[k].0 != value {
+            self.time += 1;
+            self.variables[k] = (value, self.time);
+        }
+    }
+    /// Whether the solver knows an application with the same function and the same values of its arguments.
+    pub fn knows(&mut self, terms: &Terms, term: Term) -> bool {
+        let Some((key, arguments)) = application(terms, term) else { return false };
+        let arguments: Vec<Value> = arguments.into_iter().map(|a| self.value(terms, a)).collect();
+        self.tables.get(&key).is_some_and(|table| table.entries.contains_key(&arguments))
     }
 
-    fn compute(&mut self, terms: &Terms, term: Term, bound: &[(Var, Value)]) -> Value {
-        let of = |model: &mut Model, t: Term| model.value_with(terms, t, bound);
+    fn compute(&mut self, terms: &Terms, term: Term) -> Value {
+        self.computed = self.computed.saturating_add(1);
+        let of = |model: &mut Model, t: Term| model.value(terms, t);
         match terms.node(term) {
             TermNode::Bool(value) => Value::from(*value),
             TermNode::Int(value) => Value::from(*value),
-            TermNode::Var(v) => bound.iter().find(|(b, _)| b == v).expect("every free variable has a value").1,
+            TermNode::Var(v) => self.variables[v.0 as usize].0,
             TermNode::Not(a) => 1 - of(self, *a),
             TermNode::And(list) => Value::from(list.iter().all(|&t| of(self, t) != 0)),
             TermNode::Or(list) => Value::from(list.iter().any(|&t| of(self, t) != 0)),

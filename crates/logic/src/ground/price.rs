@@ -297,16 +297,17 @@ pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
     order
 }
 
-/// Clauses instantiated at `element`, other variables by the pool (one term for each value), up to cost `level`.
+/// The wanted clauses instantiated at `element`, other variables by the pool (one term for each value), up to cost `level`.
 pub fn instances_at(
     terms: &mut Terms,
     clauses: &Clauses,
     pool: &BTreeMap<Sort, Vec<(Term, u32)>>,
     element: Term,
     level: u32,
+    is_wanted: impl Fn(usize) -> bool,
 ) -> Vec<(Instance, Term)> {
     let mut found = Vec::new();
-    for (number, clause) in clauses.list.iter().enumerate() {
+    for (number, clause) in clauses.list.iter().enumerate().filter(|(number, _)| is_wanted(*number)) {
         for (place, &v) in clause.variables.iter().enumerate() {
             if terms.variable_sort(v) != Sort::Process || counted(terms, clause.matrix, v) {
                 continue;

@@ -5,6 +5,8 @@
 //! does not apply leads to new sets, new lemmas, new witnesses, and the search does not end.
 
 use super::model::Model;
+use super::plan::normal;
+use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,12 +19,16 @@ pub struct Relevant {
     pub terms: BTreeMap<Sort, BTreeMap<Term, u32>>,
     /// The sets whose cardinalities occur, with their generation.
     pub sets: BTreeMap<Term, u32>,
+    /// The numbers that functions are applied to, where there are collections.
+    pub keys: BTreeSet<Term>,
     seen: BTreeSet<(Term, bool)>,
 }
 
 /// How old terms are: constants 0, Skolem functions and fields that hold a process one more than their arguments, a witness one more than its sets.
 #[derive(Clone, Debug, Default)]
 pub struct Generations {
+    /// Whether there are collections. Then an application is also older than one that is its argument: see [`is_nested`].
+    pub keyed: bool,
     witnesses: BTreeMap<Fun, u32>,
     holders: BTreeSet<Fun>,
     memo: BTreeMap<Term, u32>,
@@ -57,6 +63,7 @@ impl Generations {
             TermNode::App(fun, _) if terms.sort(term) == Sort::Process && matches!(terms.symbol(*fun).role, Role::State | Role::Primed) => {
                 below + 1
             }
+            TermNode::App(..) if self.keyed && is_nested(terms, term) => below + 1,
             _ => below,
         };
         self.memo.insert(term, generation);
@@ -77,6 +84,32 @@ impl Generations {
     }
 }
 
+/// Whether an application continues a chain that may be endless: `next(p, next(p, k))`, or `best(best(p))` for a chosen sender.
+fn is_nested(terms: &Terms, term: Term) -> bool {
+    let sort = terms.sort(term);
+    let continues = |inner: Term| {
+        let fits = |argument: &Term| if sort.is_number() { terms.sort(*argument).is_number() } else { terms.sort(*argument) == sort };
+        matches!(terms.node(inner), TermNode::App(fun, list) if terms.symbol(*fun).role != Role::Skolem && list.iter().any(fits))
+    };
+    let is_link = |argument: Term| match terms.sort(argument) {
+        own if own.is_number() => sort.is_number() && linear(terms, argument).0.into_keys().any(continues),
+        own => own == sort && continues(argument),
+    };
+    sort != Sort::Bool && terms.children(term).into_iter().any(is_link)
+}
+
+/// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but `k + 1`, `k + 2`, .. is no endless chain of
+/// one generation.
+fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
+    let (summands, constant) = linear(terms, sum);
+    let count = summands.values().fold(0u64, |count, factor| count.saturating_add(factor.unsigned_abs()));
+    let further = count.saturating_sub(1).min(MAX_AGE.into()) as u32;
+    further + constant.unsigned_abs().max(1).ilog2().min(MAX_AGE)
+}
+
+/// The most generations that the summands, or the constant, add to a sum.
+const MAX_AGE: u32 = 3;
+
 /// What the walk reads and updates.
 pub struct Walk<'a> {
     /// The terms.
@@ -88,6 +121,19 @@ pub struct Walk<'a> {
 }
 
 impl Relevant {
+    /// Lets every key stand for a variable, with its choices made as in the model. Those among `given` do not age as sums.
+    pub fn offer_keys(&mut self, terms: &mut Terms, model: &mut Model, generations: &mut Generations, given: &[Term]) {
+        for key in std::mem::take(&mut self.keys) {
+            let decided = decided(terms, model, key);
+            let sum = normal(terms, decided);
+            let age = if given.binary_search(&key).is_ok() { 0 } else { age_of_sum(terms, sum) };
+            let generation = generations.of(terms, sum) + age;
+            let known = self.terms.entry(terms.sort(sum)).or_default().entry(sum).or_insert(generation);
+            *known = generation.min(*known);
+            self.keys.insert(sum);
+        }
+    }
+
     /// Collects what makes `formula`, whose truth value is `positive`, have it; with `instances`, also its terms.
     pub fn walk(&mut self, on: &mut Walk<'_>, formula: Term, positive: bool, instances: bool) {
         if !self.seen.insert((formula, positive)) {
@@ -153,10 +199,11 @@ impl Relevant {
                 on.terms.children(set).into_iter().for_each(|c| self.collect(on, c, instances));
             }
             node => {
-                if let TermNode::App(fun, _) = &node
+                if let TermNode::App(fun, arguments) = &node
                     && instances
                 {
                     self.offer(on, term, *fun);
+                    self.keys.extend(arguments.iter().filter(|&&argument| on.generations.keyed && on.terms.sort(argument).is_number()));
                 }
                 on.terms.children(term).into_iter().for_each(|c| self.collect(on, c, instances));
             }
@@ -170,5 +217,20 @@ impl Relevant {
             let generation = on.generations.as_instance(on.terms, term);
             self.terms.entry(sort).or_default().entry(term).or_insert(generation);
         }
+    }
+}
+
+/// A sum with the branch that the model takes in the place of each choice.
+fn decided(terms: &mut Terms, model: &mut Model, number: Term) -> Term {
+    match terms.node(number).clone() {
+        TermNode::Ite(c, a, b) => {
+            let taken = if model.holds(terms, c) { a } else { b };
+            decided(terms, model, taken)
+        }
+        node @ (TermNode::Add(_) | TermNode::Mul(..)) => {
+            let parts: Vec<Term> = terms.children(number).into_iter().map(|part| decided(terms, model, part)).collect();
+            terms.rebuild(&node, &parts)
+        }
+        _ => number,
     }
 }

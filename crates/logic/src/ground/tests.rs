@@ -118,3 +118,25 @@ fn counting_arguments_are_found_and_no_others() {
         }
     }
 }
+
+#[test]
+fn keys_are_instances_and_their_chains_end() {
+    let logs = "(declare-fun at (Pid Int) Int)(declare-fun copy (Pid Int) Int)(declare-fun len (Pid) Int)(declare-fun p () Pid)\
+                (declare-fun t () Int)";
+    let all = |body: &str| format!("(assert (forall ((i Pid) (k Int)) {body}))");
+    for (hypothesis, claim, is_valid) in [
+        (all("(=> (< k (len i)) (< 0 (at i k)))"), "(< 0 (at p (- (len p) 1)))", true),
+        (all("(=> (< k (len i)) (< 0 (at i k)))"), "(< 0 (at p (len p)))", false),
+        (all("(< 0 (at i k))"), "(< 0 (at p (ite (< t 0) (+ t 5) (+ (len p) t))))", true),
+        (all("(= (copy i (+ k 1)) (at i (+ k 2)))"), "(= (copy p t) (at p (+ t 1)))", true),
+        (all("(< 0 (at i (+ k (len i))))"), "(< 0 (at p t))", true),
+        (all("(<= (at i k) (at i (+ k 1)))"), "(<= (at p t) (at p (+ t 3)))", true),
+        (all("(< (at i k) (at i (+ k 1)))"), "(< 0 (at p t))", false),
+        (all("(< k (at i k))"), "(< (+ t 1) (at p (at p t)))", true),
+        (all("(< (at i k) (at i (at i k)))"), "(< 0 (at p t))", false),
+    ] {
+        let Some(run) = run(&format!("{logs}{hypothesis}(assert (not {claim}))")) else { return not_tested("there is no z3") };
+        let as_expected = if is_valid { matches!(run.outcome, Outcome::Proved(_)) } else { matches!(run.outcome, Outcome::Saturated) };
+        assert!(as_expected, "{hypothesis} {claim}: {:?}", run.outcome);
+    }
+}

@@ -7,35 +7,46 @@
 //! quantifiers as any other beyond: trying the numbers up to there decides the quantifier. A function or set of numbers compares its
 //! argument with the numbers that its table tells apart, and is the same for all others.
 //!
+//! A variable that its binder bounds on both sides (`guards`) is tried between these bounds, and counts as a number of a known size.
+//!
 //! What has another form, such as `2·v ≤ t`, `v + w ≤ t`, or a cardinality that depends on a set of numbers, is refused.
 
 use super::super::model::{Element, Model};
 use super::Obstacle;
-use crate::term::{Term, TermNode, Terms};
-use std::collections::BTreeMap;
+use super::guards::{Guards, Sum};
+use crate::term::{Term, TermNode, Terms, Var};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The widest interval that is tried.
 const WIDEST: i64 = 1 << 20;
+/// The largest bound of a guard that is used.
+const LARGEST_GUARD: i64 = 1 << 10;
 
 pub(super) struct Range {
     /// B.
     bound: i64,
     /// How deep binders of numbers are nested in a term; terms without are left out.
     ranks: BTreeMap<Term, u32>,
+    /// How large the guarded variables can be, ignoring signs.
+    guarded: BTreeMap<Var, i64>,
 }
 
 impl Range {
     pub(super) fn of(terms: &Terms, model: &Model, formula: Term) -> Result<Range, Obstacle> {
-        let mut scan = Scan { terms, model, bound: 1, ranks: BTreeMap::new() };
+        let mut scan = Scan { terms, model, bound: 1, ranks: BTreeMap::new(), guarded: BTreeMap::new() };
         let rank = scan.rank(formula);
         if rank > 0 {
+            scan.guard(formula);
             let mut seen = BTreeMap::new();
             scan.visit(formula, &mut seen)?;
         }
-        Ok(Range { bound: scan.bound, ranks: scan.ranks })
+        Ok(Range { bound: scan.bound, ranks: scan.ranks, guarded: scan.guarded })
     }
     pub(super) fn rank(&self, term: Term) -> u32 {
         self.ranks.get(&term).copied().unwrap_or(0)
+    }
+    pub(super) fn guarded(&self, var: Var) -> Option<i64> {
+        self.guarded.get(&var).copied()
     }
     /// The numbers to try for a variable when `pebbles` have been chosen and binders are nested `inside` deep below.
     pub(super) fn interval(&self, pebbles: impl Iterator<Item = i64>, inside: u32) -> Result<(i64, i64), Obstacle> {
@@ -54,9 +65,45 @@ struct Scan<'a> {
     model: &'a Model,
     bound: i64,
     ranks: BTreeMap<Term, u32>,
+    guarded: BTreeMap<Var, i64>,
 }
 
 impl Scan<'_> {
+    /// Finds the variables that all their binders bound. A bound may contain variables that were found before.
+    fn guard(&mut self, formula: Term) {
+        let terms = self.terms;
+        let mut binders: BTreeMap<Var, Vec<Guards>> = BTreeMap::new();
+        let (mut seen, mut pending) = (BTreeSet::new(), vec![formula]);
+        while let Some(term) = pending.pop() {
+            if self.rank(term) == 0 || !seen.insert(term) {
+                continue;
+            }
+            pending.extend(terms.children(term));
+            let (vars, body, matters) = match terms.node(term) {
+                TermNode::Forall(vars, body) => (&vars[..], *body, false),
+                TermNode::Exists(vars, body) => (&vars[..], *body, true),
+                TermNode::Comprehension(var, body) => (std::slice::from_ref(var), *body, true),
+                _ => continue,
+            };
+            for &var in vars.iter().filter(|&&var| terms.variable_sort(var).is_number()) {
+                binders.entry(var).or_default().push(Guards::of(terms, var, body, matters));
+            }
+        }
+        while let Some((var, size)) = binders.iter().find_map(|(&var, all)| Some((var, self.largest(all)?))) {
+            binders.remove(&var);
+            self.guarded.insert(var, size);
+        }
+    }
+    /// How large a variable with these binders can be, ignoring its sign.
+    fn largest(&self, binders: &[Guards]) -> Option<i64> {
+        let side = |sums: &[Sum]| sums.iter().filter_map(|sum| self.size_of_sum(sum)).min();
+        let size = binders.iter().try_fold(0, |size: i64, guards| Some(size.max(side(&guards.lower)?).max(side(&guards.upper)?)))?;
+        (size <= LARGEST_GUARD).then_some(size)
+    }
+    fn size_of_sum(&self, sum: &[(i64, Term)]) -> Option<i64> {
+        sum.iter().try_fold(0i64, |size, &(factor, term)| size.checked_add(factor.checked_abs()?.checked_mul(self.size(term)?)?))
+    }
+
     fn rank(&mut self, term: Term) -> u32 {
         if let Some(&rank) = self.ranks.get(&term) {
             return rank;
@@ -128,7 +175,7 @@ impl Scan<'_> {
             TermNode::Add(list) => list.iter().for_each(|&t| self.summands(factor, t, chosen, rest)),
             // A factor that does not fit is one that no comparison may have: it ends up among those refused.
             TermNode::Mul(k, inner) => self.summands(factor.saturating_mul(*k), *inner, chosen, rest),
-            TermNode::Var(_) => {
+            TermNode::Var(var) if !self.guarded.contains_key(var) => {
                 let sum = chosen.entry(term).or_insert(0);
                 *sum = sum.saturating_add(factor);
             }
@@ -139,6 +186,7 @@ impl Scan<'_> {
     fn size(&self, term: Term) -> Option<i64> {
         match self.terms.node(term) {
             TermNode::Int(value) => value.checked_abs(),
+            TermNode::Var(var) => self.guarded.get(var).copied(),
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => Some(self.model.n.into()),
             TermNode::App(fun, _) => {
                 let sizes = self.model.tables.get(fun)?.values().map(|e| if let Element::Number(k) = e { k.checked_abs() } else { None });
@@ -149,8 +197,12 @@ impl Scan<'_> {
             TermNode::Mul(k, a) => k.checked_abs()?.checked_mul(self.size(*a)?),
             TermNode::Card(set) => match self.model.size(self.terms.sort(*set).element()?) {
                 Some(size) => Some(size.into()),
-                // A table's set of numbers is among those it tells apart; any other may have as many elements as it likes.
-                None => matches!(self.terms.node(*set), TermNode::App(..)).then(|| i64::try_from(self.model.numbers.len()).ok()).flatten(),
+                // A table's set of numbers is among those it tells apart; one without guards may have any number of elements.
+                None => match self.terms.node(*set) {
+                    TermNode::App(..) => i64::try_from(self.model.numbers.len()).ok(),
+                    TermNode::Comprehension(var, _) => self.guarded.get(var).map(|size| 2 * size + 1),
+                    _ => None,
+                },
             },
             _ => None,
         }
