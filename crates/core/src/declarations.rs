@@ -1,6 +1,5 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
-use crate::spec::Source;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -14,12 +13,11 @@ pub struct Declarations {
     pub(crate) members: BTreeMap<(String, String), Vec<Member>>,
 }
 
-/// The text of a method or of `default`.
+/// The texts of the helpers that a method or `default` needs, then its own text. There are none if the tools cannot read it.
 #[derive(Clone, Debug)]
 pub(crate) enum Member {
-    /// It is asked for only if the algorithm may call it.
-    Compiled(fn() -> Option<Source>),
-    /// The helpers that it needs, then its own text. Nothing if the tools cannot read it.
+    /// They are asked for only if the algorithm may call it.
+    Compiled(fn() -> Vec<String>),
     Read(Vec<String>),
 }
 
@@ -34,10 +32,10 @@ impl Declarations {
         self.own_operations.insert((of.to_string(), operation.to_string()));
     }
 
-    /// Records a method or the `default` of a compiled type. `source` gives `None` if the tools cannot read it.
+    /// Records a method or the `default` of a compiled type. `texts` gives what [`Declarations::read_member`] takes.
     #[doc(hidden)]
-    pub fn compiled_member(&mut self, of: &str, name: &str, source: fn() -> Option<Source>) {
-        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Compiled(source));
+    pub fn compiled_member(&mut self, of: &str, name: &str, texts: fn() -> Vec<String>) {
+        self.members.entry((of.to_string(), name.to_string())).or_default().push(Member::Compiled(texts));
     }
 
     /// Records a method or the `default` of a type that was read: the texts of the helpers that it needs, then its own.

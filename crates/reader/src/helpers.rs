@@ -4,7 +4,7 @@
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, item_at, item_of, last, name_of};
+use crate::names::{everything, item_at, item_of, last, members, name_of, signature};
 use crate::paths::{last_name, owner};
 use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
@@ -12,26 +12,12 @@ use heardof_core::Sort;
 use heardof_syntax::lower::{builtins, visible_path};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
-use syn::{ImplItem, ItemImpl, Path, Signature};
-
-/// The head of a helper.
-pub fn signature(entry: &Entry) -> Option<&Signature> {
-    if let Content::Helper(helper) = &entry.content { Some(&helper.item.sig) } else { None }
-}
+use syn::{ImplItem, ItemImpl, Path};
 
 /// The name of a helper in the text: `majority`, `Entry::new`.
 pub fn text_name(entry: &Entry) -> String {
     let name = signature(entry).map(|sig| sig.ident.unraw().to_string()).unwrap_or_default();
     entry.owner.iter().map(|ty| format!("{}::", last(ty))).collect::<String>() + &name
-}
-
-/// The members of all `#[pure] impl` blocks that are read so far, each with its type and its name.
-pub fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
-    let member = |id: Id| {
-        let entry = world.entry(id);
-        Some((id, item_of(world, id.0, entry.owner.as_ref()?)?, signature(&entry)?.ident.unraw().to_string()))
-    };
-    everything(world).filter_map(member).collect()
 }
 
 /// Whether a member is called without the name of its type: a method, or `default`.

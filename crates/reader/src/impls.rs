@@ -4,9 +4,8 @@
 //! [`declarations`] records it, and inference refuses `clone` on a `W`.
 
 use crate::attributes::is_derived;
-use crate::helpers;
 use crate::items::Content;
-use crate::names::{bare, everything, item_at, item_of, last, name_of, path_of};
+use crate::names::{self, bare, everything, item_at, item_of, last, name_of, path_of};
 use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
@@ -54,7 +53,7 @@ impl Receiver {
 
 /// Checks the ordinary Rust of all modules that were read.
 pub fn check(world: &World<'_>) {
-    let mut called = Called { members: helpers::members(world).into_iter().map(|(.., name)| name).collect(), ..Called::default() };
+    let mut called = Called { members: names::members(world).into_iter().map(|(.., name)| name).collect(), ..Called::default() };
     for (module, entry) in everything(world).filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id))) {
         called.defaulted.extend(entry.mentions.defaulted.iter().filter_map(|path| item_at(world, module, path)));
         let methods = entry.mentions.methods.iter().map(|(name, arguments)| (name.unraw().to_string(), *arguments));

@@ -2,9 +2,8 @@
 //!
 //! Worked example: with `const SLOTS: usize = 2;` the type `[bool; SLOTS + 1]` has three elements.
 
-use crate::helpers;
 use crate::items::Content;
-use crate::names::item_at;
+use crate::names::{self, item_at};
 use crate::paths::{last_name, owner};
 use crate::world::{Found, MAX_PARTS, Space, World};
 use syn::{BinOp, Expr, Lit, Stmt};
@@ -42,7 +41,7 @@ fn value(world: &World<'_>, module: usize, e: &Expr, steps: &mut usize) -> Optio
                 Found::Item(id) => id,
                 _ => {
                     let (ty, name) = (item_at(world, module, &owner(path)?)?, last_name(path));
-                    helpers::members(world).into_iter().find(|(_, of, member)| *of == ty && *member == name)?.0
+                    names::members(world).into_iter().find(|(_, of, member)| *of == ty && *member == name)?.0
                 }
             };
             match &world.entry(id).content {

@@ -1,10 +1,10 @@
 //! Small questions about types and items.
 
-use crate::items::Content;
+use crate::items::{Content, Entry};
 use crate::paths::last_name;
 use crate::world::{Found, Id, MAX_NESTING, Space, World};
 use syn::ext::IdentExt;
-use syn::{Path, Type};
+use syn::{Path, Signature, Type};
 
 /// The last name of a type's path.
 pub fn last(ty: &Type) -> String {
@@ -50,6 +50,20 @@ pub fn everything<'w>(world: &'w World<'_>) -> impl Iterator<Item = Id> + 'w {
 /// The name of an item.
 pub fn name_of(world: &World<'_>, id: Id) -> String {
     world.entry(id).name.as_ref().map(|n| n.unraw().to_string()).unwrap_or_default()
+}
+
+/// The head of a helper.
+pub fn signature(entry: &Entry) -> Option<&Signature> {
+    if let Content::Helper(helper) = &entry.content { Some(&helper.item.sig) } else { None }
+}
+
+/// The members of all `#[pure] impl` blocks that are read so far, each with its type and its name.
+pub fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
+    let member = |id: Id| {
+        let entry = world.entry(id);
+        Some((id, item_of(world, id.0, entry.owner.as_ref()?)?, signature(&entry)?.ident.unraw().to_string()))
+    };
+    everything(world).filter_map(member).collect()
 }
 
 /// The type without references and parentheses.

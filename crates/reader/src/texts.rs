@@ -4,7 +4,7 @@ use crate::diagnostic::position;
 use crate::heads::speaks;
 use crate::helpers::{self, helper};
 use crate::items::Content;
-use crate::names::{everything, item_at, item_of, name_of};
+use crate::names::{self, everything, item_at, item_of, name_of};
 use crate::types::{arguments, named};
 use crate::typing::placed;
 use crate::view::Definition;
@@ -148,7 +148,7 @@ fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declaratio
     let mut known = BTreeMap::new();
     let sorts = [&texts.state, &texts.parameters, &texts.input, &texts.request];
     sorts.into_iter().chain(texts.rounds.iter().map(|round| &round.message)).for_each(|sort| named(sort, &mut known));
-    let members = helpers::members(world);
+    let members = names::members(world);
     for ty in everything(world).filter(|id| world.is_among(*id, &known)) {
         let (entry, of) = (world.entry(ty), name_of(world, ty));
         let own = || members.iter().filter(|(member, owner, _)| *owner == ty && helpers::is_offered(&world.entry(*member)));

@@ -5,7 +5,7 @@ use crate::heads::{Head, Passing, named, speaks};
 use crate::helpers::{self, helper};
 use crate::items::Content;
 use crate::members::{self, itself};
-use crate::names::{everything, name_of};
+use crate::names::{self, everything, name_of};
 use crate::spelling;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
@@ -207,7 +207,7 @@ fn scope_of(world: &World<'_>, id: Id, sig: &Signature) -> Scope {
 fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String, Scheme>> {
     let one = |callee: Id| {
         let entry = world.entry(callee);
-        let sig = helpers::signature(&entry)?;
+        let sig = names::signature(&entry)?;
         let scope = scope_of(world, callee, sig);
         let head = Head::of(world, sig, &scope)?;
         let generics = scope.generics.keys().cloned().collect();

@@ -5,7 +5,7 @@
 
 use crate::helpers;
 use crate::items::Content;
-use crate::names::{item_of, last, path_of};
+use crate::names::{self, item_of, last, path_of};
 use crate::types::{Scope, arguments, named};
 use crate::world::{Id, Space, World};
 use heardof_core::Sort;
@@ -70,7 +70,7 @@ impl Definition<'_, '_> {
             let entry = self.world.entry(*id);
             let of = entry.owner.as_ref().filter(|_| helpers::is_offered(&entry)).and_then(|ty| item_of(self.world, id.0, ty));
             let is_listed = || algorithm.functions.iter().any(|function| function.name == helpers::text_name(&entry));
-            helpers::signature(&entry).is_none() || is_listed() && of.is_none_or(|of| self.world.is_among(of, &known))
+            names::signature(&entry).is_none() || is_listed() && of.is_none_or(|of| self.world.is_among(of, &known))
         };
         self.parts().into_iter().filter(is_used).collect()
     }

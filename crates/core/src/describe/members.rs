@@ -53,13 +53,11 @@ pub fn add(algorithm: &mut Algorithm, mut reader: TextReader, declarations: &Dec
 }
 
 fn passage(member: &Member) -> Option<Passage> {
-    match member {
-        Member::Compiled(source) => source().map(Passage::from),
-        Member::Read(texts) => {
-            let (text, helpers) = texts.split_last()?;
-            Some(Passage { text: text.clone().into(), helpers: helpers.iter().map(|text| text.clone().into()).collect() })
-        }
-    }
+    let mut texts = match member {
+        Member::Compiled(texts) => texts(),
+        Member::Read(texts) => texts.clone(),
+    };
+    Some(Passage { text: texts.pop()?.into(), helpers: texts.into_iter().map(Into::into).collect() })
 }
 
 /// Writes out the default of each field that is a sequence. Inference gives an array the type of a `Vec`, and the sort has its length.

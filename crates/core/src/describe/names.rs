@@ -2,7 +2,6 @@
 //! that every mark refers to something that the tools look at.
 
 use super::DescribeError;
-use super::pool::{anywhere, place};
 use crate::datum::Sort;
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Boundary, Function, Pos, Round, SpecKind, SpecText};
@@ -13,6 +12,20 @@ pub fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
     types(algorithm)?;
     rounds(&algorithm.rounds)?;
     algorithm.specs.iter().try_for_each(|spec| mark(algorithm, spec))
+}
+
+/// Where the body of a function begins.
+pub fn place(f: &Function) -> Pos {
+    f.body.as_ref().map_or(Pos::default(), |body| body.at)
+}
+
+/// The function without the places of its parts.
+pub fn anywhere(f: &Function) -> Function {
+    let mut f = f.clone();
+    if let Ok(body) = &mut f.body {
+        body.walk_mut(&mut |e| e.at = Pos::default());
+    }
+    f
 }
 
 /// An error at a function.

@@ -1,8 +1,9 @@
 //! The pool of helpers: each name has one text, and no function calls itself.
 
-use super::{DescribeError, Passage, names};
+use super::names::{self, anywhere, place};
+use super::{DescribeError, Passage};
 use crate::ir::text::parse_functions;
-use crate::ir::{Expr, ExprNode, Function, Pos};
+use crate::ir::{Expr, ExprNode, Function};
 use heardof_builtins::{Builtin, Derived};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,20 +53,6 @@ impl TextReader {
         }
         Ok(())
     }
-}
-
-/// Where the body of a function begins.
-pub fn place(f: &Function) -> Pos {
-    f.body.as_ref().map_or(Pos::default(), |body| body.at)
-}
-
-/// The function without the places of its parts.
-pub fn anywhere(f: &Function) -> Function {
-    let mut f = f.clone();
-    if let Ok(body) = &mut f.body {
-        body.walk_mut(&mut |e| e.at = Pos::default());
-    }
-    f
 }
 
 /// The names of the functions that an expression itself calls.
@@ -126,6 +113,7 @@ pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeErro
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ir::Pos;
     use crate::spec::Source;
 
     fn pool(texts: &[&'static str]) -> Result<Vec<String>, DescribeError> {

@@ -5,7 +5,7 @@
 
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
-use heardof_core::describe::Source;
+use heardof_core::describe::{Passage, Source};
 use heardof_core::{JoinSemilattice, Sort, Value};
 use heardof_macros::Data;
 use std::marker::PhantomData;
@@ -38,7 +38,7 @@ pub trait NoMembers {
 impl<T> NoMembers for T {}
 
 /// Declares the methods of the type `of`, and its written or else its derived default.
-pub fn declare_members(declarations: &mut Declarations, of: &str, methods: Offer, default: Offer, derived: fn() -> Option<Source>) {
+pub fn declare_members(declarations: &mut Declarations, of: &str, methods: Offer, default: Offer, derived: fn() -> Vec<String>) {
     methods.into_iter().chain(default).for_each(|offer| offer(declarations));
     if default.is_none() {
         declarations.compiled_member(of, "default", derived);
@@ -108,9 +108,15 @@ pub fn text(text: &'static str) -> Source {
     Source { text, helpers: vec![] }
 }
 
-/// The same, if it is right.
-pub fn text_if(is_right: bool, written: &'static str) -> Option<Source> {
-    is_right.then(|| text(written))
+/// The texts of the helpers that a source needs, then its own.
+pub fn texts(source: Source) -> Vec<String> {
+    let Passage { text, helpers } = source.into();
+    helpers.into_iter().chain([text]).map(String::from).collect()
+}
+
+/// The texts of a function that calls no helper; none unless it is right.
+pub fn text_if(is_right: bool, written: &str) -> Vec<String> {
+    if is_right { vec![written.to_string()] } else { vec![] }
 }
 
 /// The source with more helpers.

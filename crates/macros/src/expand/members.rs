@@ -31,7 +31,7 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
     let names: Vec<&Ident> = names.map(|sig| &sig.ident).collect();
     let offers = names.iter().map(|name| {
         let (twin, of, name) = (hidden_member(of, name), of.unraw().to_string(), name.unraw().to_string());
-        quote!(__declarations.compiled_member(#of, #name, || #private::std::option::Option::Some(Self::#twin()));)
+        quote!(__declarations.compiled_member(#of, #name, || #private::texts(Self::#twin()));)
     });
     // Generic code calls the functions of `JoinSemilattice`, and the tools would take them for these.
     let lattice = names.iter().filter(|name| **name == "join" || **name == "leq");
@@ -53,7 +53,7 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
 pub fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (private, ident, methods) = (quote!(::heardof::__private), &shape.ident, Ident::new(METHODS, Span::call_site()));
     let (name, this) = (ident.unraw().to_string(), quote!(#private::std::marker::PhantomData::<Self>));
-    let derived = derived(shape, input).unwrap_or_else(|| quote!(#private::std::option::Option::None));
+    let derived = derived(shape, input).unwrap_or_else(|| quote!(#private::std::vec![]));
     quote! {
         #[allow(unused_imports)]
         use #private::{NoMembers as _, Unknown as _};
@@ -61,7 +61,7 @@ pub fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
     }
 }
 
-/// The text of a derived `Default`, as an `Option<Source>`. A derive does not see the derives beside it, so this tests at run time whether
+/// The text of a derived `Default`, as a `Vec<String>`. A derive does not see the derives beside it, so this tests at run time whether
 /// the type's default is what the text says.
 fn derived(shape: &Shape, input: &DeriveInput) -> Option<TokenStream> {
     let (private, ident, text) = (quote!(::heardof::__private), &shape.ident, derived_default(input)?);
@@ -77,7 +77,7 @@ fn derived(shape: &Shape, input: &DeriveInput) -> Option<TokenStream> {
             quote!(true #(&& #private::Probe::of(&__value.#fields).is_default(&__value.#fields))*)
         }
     };
-    Some(quote!(#private::Probe::<#ty>::default_value().and_then(|__value| #private::text_if(#agrees, #text))))
+    Some(quote!(#private::text_if(#private::Probe::<#ty>::default_value().is_some_and(|__value| #agrees), #text)))
 }
 
 /// An expression for the helpers of a `#[pure] impl` of a problem: a note for each of its functions that an inherent function hides.

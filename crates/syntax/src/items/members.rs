@@ -66,6 +66,9 @@ impl Members {
                 ImplItem::Const(c) => {
                     let own = take_native(&mut c.attrs, errors).or(native.clone());
                     with_text.extend(own.is_none().then(|| c.ident.clone()));
+                    if names::camel(&c.ident.to_string()) && names::constant(&c.ident.to_string()) {
+                        errors.add(&c.ident, "a constant with one letter is written like a variant", "give it a longer name");
+                    }
                     let (sig, body) = as_function(&c.ident, &c.ty, &c.expr, errors);
                     functions.push((c.vis.clone(), sig, body, own));
                 }

@@ -26,7 +26,7 @@ impl Lower<'_> {
         }
     }
 
-    /// The value of `LIMIT`, `Node::TIMEOUT`, `Self::N` or `u64::MAX`.
+    /// The value of `LIMIT`, `Node::TIMEOUT`, `Self::TIMEOUT` or `u64::MAX`.
     fn constant(&mut self, e: &ExprPath) -> Option<String> {
         let (names, at) = (segments(&e.path), e.span());
         let is_users = match (classify(e), names.as_slice()) {
