@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 1
 // `seen` is a `&mut Set`, so the insertion changes the state.
 use heardof::prelude::*;
 

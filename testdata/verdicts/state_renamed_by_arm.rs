@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 1
 // `q` and `r` are the `&mut P`.
 use heardof::prelude::*;
 

@@ -68,6 +68,8 @@ fn exit_in_arms(p: &Control) -> usize { let (x, y) = match p.a { 0 => (1, p.b), 
 #[pure]
 fn exit_from_borrow(p: &mut Control) -> Option<usize> { let e = p.v.get_mut(p.a)?; *e += 1; *p.m.get_mut(e)? += 5; Some(p.w.iter().skip(p.o?).count()) }
 #[pure]
+fn changed_by_index(mut k: usize) -> usize { let mut array = [1, 2, 3]; array[{ array[1] = 7; k += 1; k }] }
+#[pure]
 fn shift(v: &mut Vec<usize>, by: usize) { for x in v { *x += by; } }
 
 #[process]
@@ -124,7 +126,7 @@ impl Round<Control> for Step {
             24 => p.b = p.a + bump(&mut p.a) * p.a,
             25 => p.v[p.a] = bump(&mut p.a),
             26 => p.v[bump(&mut p.a) - 1] += p.a,
-            27 => { let mut k = 0; let mut array = [1, 2, 3]; p.a = array[{ array[1] = 7; k += 1; k }]; }
+            27 => for k in [p.a % 2, 1] { p.b += changed_by_index(k); },
             28 => (p.a, p.v[p.a], _) = (p.b, p.a, p.pair.swap()),
             29 => if let Some(k) = p.o.take() && bump(&mut p.a) > k { p.b = 9; },
             30 => p.pair.x *= p.pair.swap() + p.pair.last(),

@@ -195,16 +195,16 @@ impl Lower<'_> {
     }
 }
 
-/// Removes the types of array literals from a body without a default.
+/// Removes the types of the array literals that no default can replace: all in a body without one, and those that are only iterated.
 fn drop_array_types(body: &mut Tree) {
-    if !body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default")) {
-        let array = quoted(ARRAY);
-        body.rewrite(&mut |node| {
-            if node.is("ascribe", &array) {
-                *node = node.parts.remove(0);
-            }
-        });
-    }
+    let has_default = body.any(&|node| node.is("call", "$default") || node.is("method", "unwrap_or_default"));
+    let array = quoted(ARRAY);
+    body.rewrite(&mut |node| {
+        let iterates = node.head == "loop" || ["iter", "into_iter"].iter().any(|name| node.is("method", name));
+        for part in node.parts.iter_mut().filter(|part| part.is("ascribe", &array) && (iterates || !has_default)) {
+            *part = part.parts.remove(0);
+        }
+    });
 }
 
 fn returns_outbox(sig: &Signature) -> bool {
