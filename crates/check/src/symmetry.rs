@@ -107,7 +107,10 @@ fn commutes(repeated: &Loop) -> bool {
         !accesses.reads.iter().any(|read| overlap(read, &own.0))
             && accesses.updates.iter().all(|other| other == own || !overlap(&other.0, &own.0))
     };
-    repeated.until.is_none() && accesses.statement(&repeated.body) && accesses.updates.iter().all(|own| is_accumulator(&accesses, own))
+    repeated.until.is_none()
+        && accesses.statement(&repeated.source)
+        && accesses.statement(&repeated.body)
+        && accesses.updates.iter().all(|own| is_accumulator(&accesses, own))
 }
 
 fn path(e: &Expr) -> Option<Path> {

@@ -214,6 +214,8 @@ fn collections_and_loops_have_a_notation() {
         ("assert!((0..ctx.n()).filter(|k| *k > 1).all(|k| p.log[k] == 0));", "∀k ∈ [0, n): k > 1 ⇒ log_p[k] = 0"),
         ("p.log = p.log.iter().rev().map(|v| v & 1).collect();", "log_p := [(v & 1) : v ∈ rev(log_p)]"),
         ("for (from, v) in mailbox.iter() { p.y = *v; }", "for q ∈ dom(mb_p) do\n"),
+        ("let mut o = mailbox.max().copied(); if let Some(v) = o.take() { p.y = v; }", "if v = take_out(o) and v ≠ ⊥ then"),
+        ("if matches!(p.x, 7) { return; } p.y = 1;", "unless x_p = 7 do"),
         ("p.raise(3);", "state_p := raise_p(3)\n"),
     ];
     for (update, expected) in table {

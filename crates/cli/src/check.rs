@@ -10,7 +10,7 @@ use crate::branches::Recorder;
 use crate::counterexample::{Printer, meant, violation_json};
 use crate::page::story::Story;
 use crate::page::{Page, tell};
-use crate::registry::{Entry, Registry};
+use crate::registry::{Entry, Registry, quoted};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::{Failure, Verdict};
 use heardof_check::limits::Cause;
@@ -159,7 +159,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
         args::Values::N => words.push("--values n".into()),
     }
     words.extend(phases.map(|p| format!("--phases {p}")));
-    words.extend(args.parameters.iter().map(|p| format!("--param {p}")));
+    words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
     words.extend(
         [
             (args.induction, "--induction"),

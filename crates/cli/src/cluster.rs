@@ -6,7 +6,7 @@ use crate::args;
 use crate::check::{admissible, no_parameters, parameters};
 use crate::page::Page;
 use crate::page::story::Story;
-use crate::registry::{Entry, Registry};
+use crate::registry::{Entry, Registry, quoted};
 use crate::replay::{drawn, outside, read, replay_traces};
 use crate::run::{assumed, secure, stays_away};
 use crate::show::{dash, json, now, program, table};
@@ -121,17 +121,30 @@ fn crashes(kills: Kills, recovered: usize) -> String {
     format!("kills that hit an undecided process: {undecided} of {all}; processes that recovered into a round: {recovered}")
 }
 
+/// The values in a list that was split at every comma, including those inside brackets.
+fn rejoined(pieces: &[String]) -> Vec<String> {
+    let mut values: Vec<String> = vec![];
+    for piece in pieces {
+        match values.last_mut() {
+            Some(open) if open.matches(['[', '(', '{']).count() > open.matches([']', ')', '}']).count() => *open += &format!(",{piece}"),
+            _ => values.push(piece.clone()),
+        }
+    }
+    values
+}
+
 fn inputs(entry: &Entry, args: &args::Cluster) -> Result<Vec<Datum>, Failure> {
     let sort = &entry.machine.algorithm().input;
-    if !args.inputs.is_empty() && args.inputs.len() != args.n {
+    let given = if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
+    if !given.is_empty() && given.len() != args.n {
         return Err(Failure::usage(format!(
             "--inputs {}: expected {} values, one per process, found {}",
             args.inputs.join(","),
             args.n,
-            args.inputs.len()
+            given.len()
         )));
     }
-    let one = |k: usize| match args.inputs.get(k) {
+    let one = |k: usize| match given.get(k) {
         Some(text) => Datum::parse(text, sort).map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
         None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
     };
@@ -306,12 +319,12 @@ impl Plan<'_> {
     fn command(&self) -> String {
         let args = self.args;
         let mut words = vec![format!("{} cluster {} -n {} --transport {}", program(), self.entry.argument(), args.n, args.transport)];
-        words.extend((!args.inputs.is_empty()).then(|| format!("--inputs {}", args.inputs.join(","))));
+        words.extend((!args.inputs.is_empty()).then(|| format!("--inputs {}", quoted(&args.inputs.join(",")))));
         words.extend((args.loss > 0.0).then(|| format!("--loss {}", args.loss)));
         words.extend(args.kills.iter().map(|(id, at)| format!("--kill {id}@{}ms", at.as_millis())));
         words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));
         words.extend(args.storage.as_ref().map(|folder| format!("--storage {}", folder.display())));
-        words.extend(args.parameters.iter().map(|p| format!("--param {p}")));
+        words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
         words.push(format!("--round-timeout {}ms --seed {}", args.round_timeout.as_millis(), self.seed));
         words.join(" ")
     }
@@ -374,5 +387,17 @@ impl Ran {
     /// How often a process came back into a round.
     fn came_back(&self) -> usize {
         self.recovered.iter().map(Vec::len).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::rejoined;
+
+    #[test]
+    fn commas_inside_brackets_separate_no_inputs() {
+        for (list, values) in [("1,2", "1;2"), ("[1,2],[],[3]", "[1,2];[];[3]"), ("(1,{2,3}),(4,{})", "(1,{2,3});(4,{})")] {
+            assert_eq!(rejoined(&list.split(',').map(String::from).collect::<Vec<_>>()).join(";"), values);
+        }
     }
 }

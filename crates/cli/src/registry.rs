@@ -147,8 +147,8 @@ impl Entry {
 }
 
 /// A word as a shell takes it.
-fn quoted(word: &str) -> String {
-    if word.chars().all(|c| c.is_alphanumeric() || "=_-".contains(c)) { word.into() } else { format!("'{}'", word.replace('\'', "'\\''")) }
+pub(crate) fn quoted(word: &str) -> String {
+    if word.chars().all(|c| c.is_alphanumeric() || "=_-,".contains(c)) { word.into() } else { format!("'{}'", word.replace('\'', "'\\''")) }
 }
 
 impl fmt::Debug for Entry {

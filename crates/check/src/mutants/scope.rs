@@ -44,8 +44,7 @@ impl<'a> Scope<'a> {
 
     /// The variables that can be written here, outermost first, with their types.
     fn visible(&self) -> impl Iterator<Item = (&'a str, &'a Ty)> {
-        let unshadowed =
-            self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !name.contains('$') && !self.vars[k + 1..].contains(name));
+        let unshadowed = self.vars.iter().enumerate().filter(|(k, name)| **name != "_" && !self.vars[k + 1..].contains(name));
         unshadowed.filter_map(|(_, name)| Some((*name, self.resolution.bound(name)?)))
     }
 

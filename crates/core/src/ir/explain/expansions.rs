@@ -1,10 +1,11 @@
-//! Hides the temporaries that expansions introduce. Their names begin with `$`.
+//! Hides the temporaries that expansions introduce. Unlike a variable of the source, a temporary is bound and read at one position.
 //!
-//! Example: `p.step_down(t)` expands to `let ($a, $b) = step_down(p, t); p = $b; $a`, and is printed as `state_p := step_down_p(t)`.
+//! Example: `p.step_down(t)` expands to `let (a, b) = step_down(p, t); p = b; a`, and is printed as `state_p := step_down_p(t)`.
 
-use super::formula::{Level, Meaning, Notation, is_stable};
+use super::formula::{Formula, Level, Meaning, Notation, applied, is_stable};
 use super::layout::{Doc, cat, text};
-use crate::typed::{Expr, Node, Pattern, Ty, Variable};
+use crate::ir::Pos;
+use crate::typed::{Constructor, Expr, Node, Pattern, Ty, Variable};
 
 /// How a statement is printed.
 pub(super) enum Shown {
@@ -13,13 +14,9 @@ pub(super) enum Shown {
     AsItIs,
 }
 
-fn is_temporary(variable: &Variable) -> bool {
-    variable.name.starts_with('$')
-}
-
-/// The name of a variable, without the mark of a temporary.
-pub(super) fn written(variable: &Variable) -> String {
-    variable.name.replace('$', "")
+/// Whether the `let` at this position, which `later` follow, binds a temporary.
+fn is_temporary(variable: &Variable, at: Pos, later: &[Expr]) -> bool {
+    at != Pos::default() && later.iter().any(|e| e.any(&|e| e.variable() == Some(variable) && e.at == at))
 }
 
 impl Notation<'_> {
@@ -27,17 +24,22 @@ impl Notation<'_> {
     pub(super) fn shown(&mut self, statements: &[Expr]) -> Shown {
         let Some((first, later)) = statements.split_first() else { return Shown::Hidden };
         match &first.node {
-            Node::Let(Pattern::Bind(name), value) if is_temporary(name) && is_stable(name, value, later) => {
+            // A helper copies a parameter that it changes.
+            Node::Let(Pattern::Bind(name), value) if value.variable().is_some_and(|parameter| parameter.name == name.name) => {
+                self.scope.extend(self.meaning(value).map(|meaning| (name.clone(), meaning)));
+                Shown::Hidden
+            }
+            Node::Let(Pattern::Bind(name), value) if is_temporary(name, first.at, later) && is_stable(name, value, later) => {
                 self.name(name, value);
                 Shown::Hidden
             }
             Node::Let(pattern @ Pattern::Tuple(_), call)
-                if matches!(call.node, Node::Call(..)) && pattern.variables().first().is_some_and(|first| is_temporary(first)) =>
+                if matches!(call.node, Node::Call(..)) && pattern.variables().iter().any(|name| is_temporary(name, first.at, later)) =>
             {
                 Shown::As(self.changing_call(&pattern.variables(), call, later))
             }
-            Node::Set(place, value) if value.variable().is_some_and(is_temporary) && self.is_same(place, value) => Shown::Hidden,
-            Node::Var(name) if is_temporary(name) && first.ty == Ty::Unit => Shown::Hidden,
+            Node::Set(place, value) if value.variable().is_some() && value.at == first.at && self.is_same(place, value) => Shown::Hidden,
+            Node::Var(_) if first.ty == Ty::Unit => Shown::Hidden,
             _ => Shown::AsItIs,
         }
     }
@@ -60,5 +62,16 @@ impl Notation<'_> {
             targets.push(target);
         }
         cat([text(format!("{} := ", targets.join(", "))), right])
+    }
+
+    /// `take(place)`, if the statements are the expansion of `place.take()`.
+    pub(super) fn taken(&self, statements: &[Expr]) -> Option<Formula> {
+        let [Node::Let(Pattern::Bind(old), option), Node::Set(place, new), Node::Var(result)] =
+            statements.iter().map(|e| &e.node).collect::<Vec<_>>()[..]
+        else {
+            return None;
+        };
+        let is_take = option == place && old == result && matches!(new.node, Node::Construct(Constructor::None, ..));
+        is_take.then(|| applied("take_out", vec![self.at(place, Level::Any)]))
     }
 }

@@ -6,7 +6,7 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
-use super::expansions::{Shown, written};
+use super::expansions::Shown;
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
 use super::sequences::asserted;
 use crate::collections::BTREE;
@@ -43,12 +43,14 @@ pub(super) enum Meaning {
     Message(Vec<String>),
     /// Something printed as it is.
     Term(String),
+    /// A temporary of an expansion: its value, which gets brackets where it needs them.
+    Value(Level, String),
 }
 
 impl Meaning {
     /// The variables of a pattern, each printed by its name.
     pub(super) fn by_name(p: &Pattern) -> Names {
-        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(written(variable)))).collect()
+        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(variable.name.to_string()))).collect()
     }
 }
 
@@ -162,10 +164,11 @@ impl<'a> Notation<'a> {
             Node::Unit => atom("⟨⟩"),
             Node::Var(variable) => match self.meaning(e) {
                 Some(Meaning::Term(s)) => atom(s),
+                Some(Meaning::Value(level, s)) => (level, text(s)),
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 Some(Meaning::Message(parts)) => atom(format!("⟨{}⟩", parts.join(", "))),
                 Some(Meaning::Mailbox) => atom("mb_p"),
-                _ => atom(symbol(&written(variable))),
+                _ => atom(symbol(&variable.name)),
             },
             // A `BTreeSet` or `BTreeMap` is printed as its contents.
             Node::Field(of, _) if self.typed.sort(&of.ty).is_some_and(|sort| sort.as_btree().is_some()) => self.formula(of),
@@ -206,7 +209,7 @@ impl<'a> Notation<'a> {
                 let parts = [text(format!("for {head} do")), Doc::Line, inner.at(&repeated.body, Level::Atom)];
                 (Level::Any, group(parts.into_iter().chain(until).collect()))
             }
-            Node::Block(es) => self.block(es),
+            Node::Block(es) => self.taken(es).unwrap_or_else(|| self.block(es)),
             Node::Let(p, e) => (Level::Any, cat([text(format!("{} := ", pattern(p))), self.at(e, Level::Any)])),
             Node::Set(place, e) => (Level::Any, self.assignment(place, e)),
         }
@@ -241,11 +244,8 @@ impl<'a> Notation<'a> {
 
     /// From now on `name` is printed as `value`.
     pub(super) fn name(&mut self, name: &Variable, value: &Expr) {
-        let meaning = match self.meaning(value) {
-            Some(meaning @ (Meaning::State(..) | Meaning::Mailbox)) if name.name.starts_with('$') => meaning,
-            _ => Meaning::Term(self.at(value, Level::Atom).flat()),
-        };
-        self.scope.push((name.clone(), meaning));
+        let (level, value) = self.formula(value);
+        self.scope.push((name.clone(), Meaning::Value(level, value.flat())));
     }
 
     /// A block in a formula: names bound by `let` are replaced by what they stand for, unless that changes.
@@ -254,7 +254,10 @@ impl<'a> Notation<'a> {
         let mut parts = vec![];
         for (k, e) in es.iter().enumerate() {
             match &e.node {
-                Node::Let(Pattern::Bind(name), value) if is_stable(name, value, &es[k + 1..]) => inner.name(name, value),
+                Node::Let(Pattern::Bind(name), value) if is_stable(name, value, &es[k + 1..]) => {
+                    let value = inner.at(value, Level::Atom).flat();
+                    inner.scope.push((name.clone(), Meaning::Term(value)));
+                }
                 _ if k + 1 == es.len() && parts.is_empty() => return inner.formula(e),
                 _ => match inner.shown(&es[k..]) {
                     Shown::Hidden => {}
@@ -395,6 +398,9 @@ pub(super) fn is_stable(name: &Variable, value: &Expr, later: &[Expr]) -> bool {
 
 /// `if a then b else c`
 fn by_cases(mut cases: Vec<Case<'_, '_>>) -> Formula {
+    if let [(Some(condition), _, Expr { node: Node::Bool(true), .. }), (None, _, Expr { node: Node::Bool(false), .. })] = cases.as_slice() {
+        return (Level::And, condition.clone());
+    }
     cases.pop_if(|(condition, _, body)| condition.is_none() && body.node == Node::Unit);
     let mut parts = vec![];
     for (k, (condition, inner, body)) in cases.into_iter().enumerate() {
@@ -478,7 +484,7 @@ pub(super) fn pattern(p: &Pattern) -> String {
     let list = |ps: Vec<String>| ps.join(", ");
     match p {
         Pattern::Wild => "_".into(),
-        Pattern::Bind(variable) => written(variable),
+        Pattern::Bind(variable) => variable.name.to_string(),
         Pattern::At(variable, p) => format!("{} = {}", variable.name, pattern(p)),
         Pattern::Nat(k) => k.to_string(),
         Pattern::Bool(b) => b.to_string(),

@@ -246,7 +246,7 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
 
 /// The signs that a reader may not know, as far as the listing uses them.
 pub(super) fn legend(listing: &mut Listing) {
-    const SIGNS: [(&str, &str); 12] = [
+    const SIGNS: [(&str, &str); 13] = [
         ("⊥", "⊥: no value"),
         ("mb_p", "mb_p: the messages that p received in this round, by sender; dom(mb_p) ⊆ HO(p)"),
         ("⁰", "x⁰: the value at the start"),
@@ -257,6 +257,7 @@ pub(super) fn legend(listing: &mut Listing) {
         ("∈ K\n", "K: the kernel of this round, ∩ HO(p)"),
         ("Seq(", "Seq(S): the finite sequences over S; positions start at 0, and s[a..b] ends before b"),
         (" ++ ", "s ++ t: the concatenation"),
+        ("take_out(", "take_out(x): the value of x; x becomes ⊥"),
         ("≼", "s ≼ t: s is a prefix of t"),
         ("state_", "state_p: all variables of p"),
     ];

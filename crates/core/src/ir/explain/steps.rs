@@ -109,9 +109,20 @@ impl<'a> Notation<'a> {
         {
             return found;
         }
-        let value = self.at(of, Level::Sum).flat();
+        let (definition, value) = self.once(of, stripped(p));
         let (conditions, names) = self.kept(self.matching(p, &value));
+        let conditions: Vec<Doc> = definition.into_iter().chain(conditions).collect();
         (if conditions.is_empty() { vec![text("true")] } else { conditions }, names)
+    }
+
+    /// How to refer to the value of `of`, which `p` matches. An expression that assigns is printed once, in the definition of a name.
+    fn once(&self, of: &Expr, p: &Pattern) -> (Option<Doc>, String) {
+        let value = self.at(of, Level::Sum).flat();
+        if !of.effects().contains(Effects::ASSIGNS) {
+            return (None, value);
+        }
+        let name = if let Pattern::Bind(variable) = p { variable.name.to_string() } else { self.clone().reserve("it") };
+        (Some(text(format!("{name} = {value}"))), name)
     }
 
     /// A name for a field is the field's old value: where the field is assigned the name must stay.
@@ -189,10 +200,10 @@ impl<'a> Notation<'a> {
 
     /// The arms of a `match` as cases, in order.
     pub(super) fn arms<'e>(&self, of: &Expr, arms: &'e [Arm]) -> Vec<Case<'a, 'e>> {
-        let value = self.at(of, Level::Sum).flat();
+        let (mut definition, value) = self.once(of, &Pattern::Wild);
         let case = |arm: &'e Arm| {
             let (conditions, names) = match (&of.node, &arm.pat) {
-                (Node::Tuple(es), Pattern::Tuple(ps)) if es.len() == ps.len() => {
+                (Node::Tuple(es), Pattern::Tuple(ps)) if es.len() == ps.len() && !of.effects().contains(Effects::ASSIGNS) => {
                     let mut found = (vec![], vec![]);
                     es.iter().zip(ps).for_each(|(e, p)| self.matches(p, &self.at(e, Level::Sum).flat(), &mut found));
                     found
@@ -200,6 +211,7 @@ impl<'a> Notation<'a> {
                 _ => self.matching(&arm.pat, &value),
             };
             let (mut conditions, names) = self.kept((conditions, names));
+            conditions.splice(0..0, definition.take());
             let inner = self.with(names);
             conditions.extend(arm.guard.as_ref().map(|g| inner.at(g, Level::And)));
             (if conditions.is_empty() { None } else { Some(infix(conditions, "and")) }, inner, &arm.body)
@@ -403,6 +415,11 @@ fn print_cases<'n, 'e>(
 ) {
     if cases.last().is_some_and(|(c, _, body)| c.is_none() && body.node == Node::Unit) {
         cases.pop();
+    }
+    // What follows an early `return`.
+    if let [(Some(exit), _, Expr { node: Node::Unit, .. }), (None, inner, rest)] = cases.as_mut_slice() {
+        listing.line(indent, cat([text("unless "), exit.clone(), text(" do")]));
+        return print(listing, indent + 1, inner, rest);
     }
     for (k, (condition, mut inner, body)) in cases.into_iter().enumerate() {
         match (condition, k) {

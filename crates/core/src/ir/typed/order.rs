@@ -15,7 +15,8 @@ impl Typed {
     /// Whether `e` is an iterator, or a closure that returns one, whose order depends on the numbering of the processes.
     pub fn follows_pids(&self, e: &Expr) -> bool {
         let Node::Builtin(Builtin::Source(source), args) = &e.node else {
-            return e.ty.as_iterator().is_some() && e.children().into_iter().any(|child| self.follows_pids(child));
+            let is_unknown = matches!(e.node, Node::Var(_) | Node::Field(..) | Node::Call(..));
+            return e.ty.as_iterator().is_some() && (is_unknown || e.children().into_iter().any(|child| self.follows_pids(child)));
         };
         match (source, &args[0].ty) {
             (SourceOp::Range | SourceOp::RangeInclusive | SourceOp::Vec | SourceOp::Option, _) => false,
