@@ -14,14 +14,14 @@ pub fn read(source: &str) -> Result<Algorithm, String> {
     reading.algorithms.pop().map(|read| read.algorithm).ok_or_else(|| errors.collect())
 }
 
-/// The names of the functions that two processes violate within some phases. The file and the compiled code must agree in every figure.
+/// The names of the functions that one or two processes violate within some phases. The file and the compiled code must agree in every figure.
 pub fn violated<P: Described>(source: &str, phases: usize) -> Vec<String> {
     compared(&Native::<P>::new().unwrap_or_else(|error| panic!("{error}")), source, phases)
 }
 
 fn compared(compiled: &dyn Machine, source: &str, phases: usize) -> Vec<String> {
     let file = Interpreted::new(read(source).unwrap_or_else(|errors| panic!("{errors}")));
-    let options = Options { n: Some(2..=2), phases: Some(phases), ..Options::default() };
+    let options = Options { n: Some(1..=2), phases: Some(phases), ..Options::default() };
     assert_eq!(file.algorithm().fingerprint(), compiled.algorithm().fingerprint());
     let report = |machine: &dyn Machine| -> Report { check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{error}")) };
     let of_file = report(&file);
@@ -51,7 +51,7 @@ drafts! {
     mongo_reconfig: mongo_reconfig::Mongo, 1, [];
     multi_paxos: multi_paxos::MultiPaxos<u64>, 2, [];
     orswot: orswot::Replica, 2, [];
-    prevote: prevote::Node, 2, [];
+    prevote: prevote::Node, 2, ["serves"];
     raft_log: raft_log::Raft, 2, [];
     raft_membership: raft_membership::Raft, 1, [];
 }

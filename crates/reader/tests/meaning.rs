@@ -166,7 +166,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("", "let k: Nowhere = 1;", "Nowhere", "there is no type"),
     // Constructs that the IR would evaluate differently.
     ("", "p.bad = match (p.o, p.o) { (Some(v), _) | (_, Some(v)) if v => true, _ => false };", "(Some(v), _)", "overlapping alternatives"),
-    ("", "let k = p.o.is_some_and(|_| { *p = p.clone(); true });", "*p =", "closure"),
+    ("", "let k = p.o.is_some_and(|_| { *p = p.clone(); true });", "p = p.clone", "changes inside a closure"),
     ("", "let mut q = None.unwrap_or(p); q.bad = true;", "p);", "alone is a mutable reference"),
     ("#[pure] fn same<T>(x: T) -> T { x }", "let mut q = same(p); q.bad = true;", "p); q", "would receive a mutable reference"),
     ("#[pure] fn wrap<T>(x: T) -> Option<T> { Some(x) }", "let P { w, .. } = p; let o = wrap(w); if let Some(mut m) = o { m.a = true; }", "w); if", "would receive a mutable reference"),

@@ -41,7 +41,7 @@ impl Members {
     pub fn read(mut item: ItemImpl, errors: &mut Errors) -> Option<Members> {
         let native = take_native(&mut item.attrs, errors);
         NoCfg(errors).visit_item_impl(&item);
-        let Some(owner) = names::path_of(&item.self_ty).filter(|path| names::is_type(path)) else {
+        let Some(owner) = names::path_of(&item.self_ty).filter(names::is_type) else {
             errors.add(&item.self_ty, "the tools cannot tell which type this is", "write the name of a struct or an enum, in camel case");
             return None;
         };
