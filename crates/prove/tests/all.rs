@@ -1,15 +1,18 @@
 //! The tests of the prover that know it from outside.
 
 mod collections;
+mod chains;
 mod conditions;
 mod crosscheck;
 mod expressions;
 #[cfg(unix)]
 mod killed;
+mod loops;
 mod refutation;
 mod several;
 mod shortcuts;
 mod soundness;
+mod steps;
 mod texts;
 mod translation;
 mod unrefuted;
