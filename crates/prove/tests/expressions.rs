@@ -102,6 +102,7 @@ fn claims_have_the_meaning_of_rust() {
             "s.forall(|i| implies(s[i].x.is_none(), { let q = i.successor(s[i].x.unwrap_or(s.n())); q == q }))",
             &["defined"],
         ),
+        ("u64", "s.forall(|i| match (s[i].x, s[i].y) { (1, k) | (k, _) => k == if s[i].x == 1 { s[i].y } else { s[i].x } })", &[]),
         ("u64", "{ let t = s; t.forall(|i| t[i].x == old[i].x) }", &[]),
         ("u64", "s.forall(|i| { let t = Self { y: s[i].x, ..s[i].clone() }; t.x == t.y && t.flag == s[i].flag })", &[]),
         ("u64", "{ let none: Option<(u64, u64)> = None; if let Some((a, b)) = none { a < b } else { true } }", &[]),
@@ -118,7 +119,12 @@ fn claims_without_a_formula_are_not_covered() {
         // False for `i64::MIN`, and true of unbounded integers.
         ("i64", "Value", "s.forall(|i| s[i].x.saturating_sub(1) < s[i].x)", "`saturating_sub` of `i64`"),
         ("u64", "Value", "(if s.n() > 1 { old } else { s }).forall(|i| s[i].flag)", "a choice between systems"),
-        ("u64", "Value", "s.forall(|i| match (s[i].x, s[i].y) { (0, k) | (k, 0) => k == 0, _ => true })", "alternatives of a pattern"),
+        (
+            "u64",
+            "Value",
+            "s.forall(|i| match (s[i].x, s[i].y) { (0, k) | (k, 0) if k > 1 => false, _ => true })",
+            "a guard after alternatives",
+        ),
         ("u64", "Value", "s.forall(|i| i.index() < s.n())", "`index` is unsupported"),
         // The divisor is 2 only under the premise, but the conclusion is always evaluated.
         ("Option<usize>", "Value", "s.forall(|i| implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n()))", "division by a number"),
@@ -137,13 +143,9 @@ fn claims_without_a_formula_are_not_covered() {
 }
 
 #[test]
-fn assignments_that_rust_may_skip_are_not_covered() {
-    let (set, coin) = ("(block (set (field p flag) true) true)", "(method coin ctx)");
+fn assignments_in_closures_are_not_covered() {
+    let set = "(block (set (field p flag) true) true)";
     for expression in [
-        format!("(op && {coin} {set})"),
-        format!("(op || {coin} {set})"),
-        format!("(call implies {coin} {set})"),
-        format!("(match {coin} (arm true {set} true) (arm _ true))"),
         format!("(method any mailbox (lam (m) {set}))"),
         format!("(method any (field p x) (lam (q) {set}))"),
         format!("(method is_some_and (method min mailbox) (lam (m) {set}))"),
@@ -160,6 +162,8 @@ fn assignments_take_effect_in_the_order_of_evaluation() {
     }
     for (claim, body) in [
         ("s.forall(|i| s[i].flag)", "(if (block (set (field p flag) true) (method coin ctx)) (unit) (unit))"),
+        // `implies` is a function, so its conclusion is always evaluated.
+        ("s.forall(|i| s[i].flag)", "(block (let _ (call implies (method coin ctx) (block (set (field p flag) true) true))) (unit))"),
         // A closure may assign to its own variables.
         ("s.forall(|i| s[i].flag)", "(set (field p flag) (method all mailbox (lam (m) (block (let b m) (set b true) b))))"),
         ("s.forall(|i| s[i].x == Set::of([i]))", "(method insert (field p x) (block (set (field p x) (call Set::new)) (method id ctx)))"),

@@ -64,7 +64,7 @@ const FIELDS: [(&str, &str); 17] = [
     ("votes", "BTreeMap<usize, (usize, u64)>"),
 ];
 
-fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
+pub fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
     let text = format!("{update} {right} {wrong} ");
     let is_mentioned =
         |name: &str| text.split('.').any(|rest| rest.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric)));
@@ -74,7 +74,7 @@ fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
 
 /// The names of the conditions that are not proved, without their places, each with whether it is refuted. The formulas must cover the
 /// algorithm, allow the evaluator's steps, and allow no others.
-fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
+pub fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
     let lowering = lower_within(algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));

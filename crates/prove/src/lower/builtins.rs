@@ -38,8 +38,7 @@ impl<'a> Eval<'_, 'a> {
             Builtin::Word(op) => self.of_word(e, op, args),
             Builtin::New(op) => self.of_new(e, op, args),
             Builtin::Vec(op) => self.of_vec(e, op, args),
-            Builtin::Source(op) => self.of_source(e, op, args),
-            Builtin::Adapter(op) => self.of_adapter(e, op, args),
+            Builtin::Source(_) | Builtin::Adapter(_) => self.loose_iterator(e),
             Builtin::Consumer(op) => self.of_consumer(e, op, args),
         }
     }

@@ -12,6 +12,7 @@
 
 use super::bounds::{Usage, check_value};
 use super::panics::always_panics;
+use super::patterns::has_binding_alternatives;
 use super::simplify::under;
 pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
@@ -514,6 +515,10 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut c = self.here(fits);
         self.assume(c);
         if let Some(guard) = &arm.guard {
+            // If the guard fails, Rust tries it again with the variables of the next alternative that matches.
+            if has_binding_alternatives(&arm.pat) {
+                return trouble(at, "a guard after alternatives that bind variables is unsupported; write one arm for each alternative");
+            }
             let guard = self.further_condition(c, guard)?;
             c = self.terms().and([c, guard]);
         }

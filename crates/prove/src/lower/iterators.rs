@@ -42,13 +42,6 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    pub(super) fn of_source(&mut self, e: &Expr, _: SourceOp, _: &[Expr]) -> Lowered<Value> {
-        self.loose_iterator(e)
-    }
-    pub(super) fn of_adapter(&mut self, e: &Expr, _: heardof_core::typed::AdapterOp, _: &[Expr]) -> Lowered<Value> {
-        self.loose_iterator(e)
-    }
-
     /// The error for an iterator that is not part of a chain.
     pub(super) fn loose_iterator<T>(&self, e: &Expr) -> Lowered<T> {
         trouble(e.at, "an iterator outside of a chain is unsupported; write its source, its adapters and its consumer as one expression")

@@ -5,7 +5,18 @@ use super::value::{Value, is_true};
 use super::world::Lowered;
 use crate::term::Term;
 use heardof_core::ir::Pos;
-use heardof_core::typed::{Constructor, Member, Pattern};
+use heardof_core::typed::{Constructor, Member, Pattern, Variable};
+
+/// Whether the pattern has alternatives that bind variables.
+pub(super) fn has_binding_alternatives(pattern: &Pattern) -> bool {
+    match pattern {
+        Pattern::Wild | Pattern::Bind(_) | Pattern::Nat(_) | Pattern::Bool(_) => false,
+        Pattern::At(_, inner) => has_binding_alternatives(inner),
+        Pattern::Tuple(parts) => parts.iter().any(has_binding_alternatives),
+        Pattern::Construct(_, fields) => fields.iter().any(|(_, part)| has_binding_alternatives(part)),
+        Pattern::Or(_) => !pattern.variables().is_empty(),
+    }
+}
 
 impl Eval<'_, '_> {
     /// Binds the pattern of a `let` or of a closure's parameter, which must match.
@@ -29,13 +40,7 @@ impl Eval<'_, '_> {
                 self.declare(variable, value.clone());
                 self.bind(at, inner, value)?
             }
-            Pattern::Or(_) if !pattern.variables().is_empty() => {
-                return trouble(at, "variables in the alternatives of a pattern are unsupported; write one arm for each alternative");
-            }
-            Pattern::Or(alternatives) => {
-                let cases = alternatives.iter().map(|case| self.bind(at, case, value.clone())).collect::<Lowered<Vec<_>>>()?;
-                self.terms().or(cases)
-            }
+            Pattern::Or(alternatives) => self.bind_alternatives(at, &pattern.variables(), alternatives, &value)?,
             Pattern::Nat(k) => {
                 let (number, literal) = (self.as_scalar(at, value)?, self.written(at, *k)?);
                 self.terms().eq(number, literal)
@@ -53,6 +58,32 @@ impl Eval<'_, '_> {
             }
             Pattern::Construct(constructor, fields) => self.bind_constructor(at, *constructor, fields, &value)?,
         })
+    }
+
+    /// The first alternative that matches gives the variables their values.
+    fn bind_alternatives(&mut self, at: Pos, variables: &[&Variable], alternatives: &[Pattern], value: &Value) -> Lowered<Term> {
+        let (never, mut cases) = (self.terms().bool(false), vec![]);
+        for alternative in alternatives {
+            cases.push(self.scoped(|eval| {
+                let matches = eval.bind(at, alternative, value.clone())?;
+                Ok((matches, variables.iter().map(|variable| eval.value_of(variable).cloned()).collect::<Vec<_>>()))
+            })?);
+        }
+        cases.retain(|(matches, _)| *matches != never);
+        for (index, variable) in variables.iter().enumerate() {
+            let mut merged = None;
+            for (matches, values) in cases.iter().rev() {
+                let Some(own) = values[index].clone() else {
+                    return trouble(at, format!("an alternative does not bind `{}`", variable.name));
+                };
+                merged = Some(match merged {
+                    Some(later) => self.merged(at, *matches, own, later)?,
+                    None => own,
+                });
+            }
+            merged.into_iter().for_each(|value| self.declare(variable, value));
+        }
+        Ok(self.terms().or(cases.into_iter().map(|(matches, _)| matches)))
     }
 
     fn bind_field(&mut self, at: Pos, pattern: &Pattern, of: &Value, index: usize) -> Lowered<Term> {

@@ -9,7 +9,7 @@
 use super::{MAX_UNROLLED, Segment, Stream};
 use crate::lower::eval::{Eval, closure, trouble};
 use crate::lower::members::{Candidates, Side};
-use crate::lower::substitute::{for_some, minus, sum};
+use crate::lower::substitute::{for_some, minus, substitute, sum};
 use crate::lower::value::{Members, Value, less};
 use crate::lower::world::Lowered;
 use crate::term::{Term, Var};
@@ -149,9 +149,10 @@ impl<'a> Eval<'_, 'a> {
         let order = segment.rank.iter().filter(|_| key != Some(&segment.item)).map(|part| Value::Scalar(*part));
         let mut parts: Vec<Value> = key.cloned().into_iter().chain(order).collect();
         let rank = if parts.len() == 1 { parts.remove(0) } else { Value::Tuple(parts) };
-        let exists = exists.unwrap_or_else(|| for_some(terms, &segment.keys, guard));
-        let candidates = Candidates { variables: &segment.keys, guard, rank: Some((&rank, side)) };
-        Ok((exists, self.choose_given(at, name, candidates, exists)?))
+        let some = exists.unwrap_or_else(|| for_some(terms, &segment.keys, guard));
+        let binding = self.choose_given(at, name, Candidates { variables: &segment.keys, guard, rank: Some((&rank, side)) }, some)?;
+        // The chosen keys are the witness that there is an item, so the engine needs no other.
+        Ok((exists.unwrap_or_else(|| substitute(self.terms(), guard, &binding)), binding))
     }
 
     /// The set of the items, or the map with the first value of each key.

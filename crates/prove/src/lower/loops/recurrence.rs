@@ -211,7 +211,8 @@ fn solutions(terms: &mut Terms, mut pending: Vec<Term>, key: Var, keys: &[Var]) 
             _ => (t, t, &[]),
         };
         for shift in shifts {
-            let shifted = if *shift == 0 { b } else { Some(terms.int(*shift)).map_or(b, |shift| sum(terms, [b, shift])) };
+            let distance = terms.int(*shift);
+            let shifted = if *shift == 0 { b } else { sum(terms, [b, distance]) };
             let equation = terms.eq(a, shifted);
             let value = defined(terms, &[key], equation).1.first().map(|(_, value)| *value);
             found.extend(value.filter(|value| !found.contains(value)));
@@ -235,9 +236,9 @@ impl Eval<'_, '_> {
         {
             solved.insert(cell, total);
         }
-        for &cell in &varying {
-            solved.extend(recurrence.flag(self.terms(), cell).map(|result| (cell, result)));
-        }
+        let flags: BTreeMap<_, _> = varying.iter().filter_map(|cell| Some((*cell, recurrence.flag(self.terms(), *cell)?))).collect();
+        let mut is_flag: BTreeSet<usize> = flags.keys().copied().collect();
+        solved.extend(flags);
         // Cells that share a winner are related by its axiom, so the largest group comes first.
         let mut tried = BTreeSet::new();
         while let Some(&cell) = varying.iter().find(|cell| !solved.contains_key(*cell)) {
@@ -248,7 +249,10 @@ impl Eval<'_, '_> {
             let groups = [recurrence.closure(terms, open.iter().copied()), recurrence.closure(terms, related), own.clone()];
             let mut untried = groups.into_iter().map(Vec::from_iter).filter(|group| tried.insert(group.clone()));
             for (cell, result) in untried.find_map(|group| self.group(&recurrence, &group))? {
-                solved.entry(cell).or_insert(result);
+                // A flag that follows the winner needs no witness of its own.
+                if is_flag.remove(&cell) || !solved.contains_key(&cell) {
+                    solved.insert(cell, result);
+                }
             }
         }
         Some(recurrence.cells.all.iter().enumerate().map(|(k, cell)| solved.get(&k).copied().unwrap_or(cell.start)).collect())

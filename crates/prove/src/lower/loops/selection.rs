@@ -15,7 +15,7 @@ use super::cells::{Cells, State};
 use super::valid::is_valid;
 use crate::lower::eval::Eval;
 use crate::lower::iterators::Segment;
-use crate::lower::substitute::{Substitution, as_terms, for_all, for_some, fresh, substitute};
+use crate::lower::substitute::{Substitution, as_terms, for_all, fresh, substitute};
 use crate::lower::value::is_true;
 use crate::lower::world::Fact;
 use crate::origin::Origin;
@@ -112,7 +112,7 @@ impl Selection<'_> {
         Some(follows(terms, commutes, &[]) && follows(terms, is_idempotent, &[]))
     }
 
-    /// That the item at the keys of the segment is a winner, if the laws hold.
+    /// That the keys of the segment are those of a winner unless there is no item. None if the laws do not hold.
     fn wins(&self, terms: &mut Terms, is_uniform: bool) -> Option<Term> {
         let (keys, probes) = if is_uniform { (self.keys(), self.probes(terms)) } else { Default::default() };
         // Each law has at most two statements that may fail at some keys, so two copies of the keys stand for all.
@@ -135,14 +135,15 @@ impl Selection<'_> {
         let (mut beats, _) = self.duel(terms, &same, &winner, &other);
         if !commutes {
             let (_, yields) = self.duel(terms, &same, &other, &winner);
-            let (is_earlier, is_later) =
-                (self.segment.precedes(terms, &other.binding, &[]), self.segment.precedes(terms, &[], &other.binding));
-            let cases = [terms.implies(is_earlier, yields), terms.implies(is_later, beats)];
-            beats = terms.and(cases);
+            let is_earlier = self.segment.precedes(terms, &other.binding, &[]);
+            let same_keys: Vec<Term> =
+                as_terms(terms, &self.segment.keys).into_iter().zip(&other.binding).map(|(a, (_, b))| terms.eq(a, *b)).collect();
+            let cases = [terms.and(same_keys), terms.ite(is_earlier, yields, beats)];
+            beats = terms.or(cases);
         }
-        let body = terms.implies(other.guard, beats);
-        let beats_all = for_all(terms, &variables, body);
-        Some(terms.and([winner.guard, beats_all]))
+        let wins = terms.and([winner.guard, beats]);
+        let body = terms.implies(other.guard, wins);
+        Some(for_all(terms, &variables, body))
     }
 }
 
@@ -151,12 +152,9 @@ impl Eval<'_, '_> {
     /// only at these.
     pub(super) fn select(&mut self, selection: &Selection<'_>, is_uniform: bool) -> Option<State> {
         let (terms, segment) = (&mut self.world.terms, selection.segment);
-        let guard = segment.guard(terms);
-        let exists = segment.without_gaps(terms).filter(|_| is_true(terms, segment.implied)).map(|span| terms.lt(span.after, span.last));
-        let (exists, mut binding) = (exists.unwrap_or_else(|| for_some(terms, &segment.keys, guard)), vec![]);
+        let mut binding = vec![];
         if !segment.keys.is_empty() {
-            let wins = selection.wins(terms, is_uniform)?;
-            let claim = terms.implies(exists, wins);
+            let claim = selection.wins(terms, is_uniform)?;
             let around: Vec<Var> = terms.free(claim).iter().copied().filter(|variable| !segment.keys.contains(variable)).collect();
             let sorts: Vec<Sort> = around.iter().map(|variable| terms.variable_sort(*variable)).collect();
             let arguments = as_terms(terms, &around);
@@ -167,7 +165,7 @@ impl Eval<'_, '_> {
             let formula = for_all(terms, &around, claim);
             self.world.facts.extend(symbols.into_iter().map(|about| Fact { about, label: Origin::Axiom("loop").to_string(), formula }));
         }
-        let alone = selection.item(terms, binding).alone;
-        Some(alone.into_iter().zip(&selection.cells.all).map(|(value, cell)| terms.ite(exists, value, cell.start)).collect())
+        let Item { guard, alone, .. } = selection.item(terms, binding);
+        Some(alone.into_iter().zip(&selection.cells.all).map(|(value, cell)| terms.ite(guard, value, cell.start)).collect())
     }
 }
