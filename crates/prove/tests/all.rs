@@ -1,7 +1,7 @@
 //! The tests of the prover that know it from outside.
 
-mod collections;
 mod chains;
+mod collections;
 mod conditions;
 mod crosscheck;
 mod expressions;

@@ -75,6 +75,7 @@ fn refuted(problem: &Problem) -> Vec<String> {
 fn assert_not_covered(algorithm: &Algorithm, reason: &str, case: &str) {
     let problem = lower(algorithm);
     assert!(problem.uncovered.iter().any(|gap| gap.contains(reason)), "{case}: {:?}", problem.uncovered);
+    assert!(problem.uncovered.iter().all(|gap| !gap.contains("free variable")), "{case}: {:?}", problem.uncovered);
     assert!(!problem.conditions.iter().any(|condition| condition.name.starts_with("property/")), "{case}");
 }
 
@@ -119,13 +120,8 @@ fn claims_without_a_formula_are_not_covered() {
         // False for `i64::MIN`, and true of unbounded integers.
         ("i64", "Value", "s.forall(|i| s[i].x.saturating_sub(1) < s[i].x)", "`saturating_sub` of `i64`"),
         ("u64", "Value", "(if s.n() > 1 { old } else { s }).forall(|i| s[i].flag)", "a choice between systems"),
-        (
-            "u64",
-            "Value",
-            "s.forall(|i| match (s[i].x, s[i].y) { (0, k) | (k, 0) if k > 1 => false, _ => true })",
-            "a guard after alternatives",
-        ),
-        ("u64", "Value", "s.forall(|i| i.index() < s.n())", "`index` is unsupported"),
+        // An error in a closure whose obligations are deferred.
+        ("u64", "Value", "s.forall(|i| (0..s.n()).all(|k| k - 1 < k.saturating_add(1)))", "`saturating_add` of `usize`"),
         // The divisor is 2 only under the premise, but the conclusion is always evaluated.
         ("Option<usize>", "Value", "s.forall(|i| implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n()))", "division by a number"),
         // The evaluator also finds the numbers inside `element`.

@@ -42,6 +42,9 @@ fn early_ends() {
         ["for (q, m) in mailbox.iter() { if !m.flag { continue; } p.who = Some(q); if m.x == 0 { break; } }", "p.who == o.who || p.who.is_some_and(|q| old[q].flag)", "p.who == o.who"],
         ["for m in mailbox.values() { for e in &m.v { if *e == p.x { p.flag = true; return; } } } p.flag = false;", "!p.flag || old.exists(|q| old[q].v.contains(&p.x))", "!p.flag"],
         ["for e in p.v.iter().chain(&p.w) { p.x = *e; if *e == 0 { break; } }", "!p.v.contains(&0) || p.x == 0", "p.w.is_empty() || p.w.contains(&p.x)"],
+        ["for e in &p.v { p.x = p.x.max(*e); if p.x > 2 { break; } }", "p.x >= o.x", "p.v.iter().all(|e| *e <= p.x)"],
+        ["p.k = 0; for e in &p.v { p.x = *e; p.k += 1; if p.k == 2 { break; } }", "p.k == p.v.len().min(2) && (p.k < 2 || p.x == p.v[1])", "p.v.last().is_none_or(|e| *e == p.x)"],
+        ["p.flag = false; let mut k = 0; for m in mailbox.values() { if m.x == 0 { k += 1; } if k > ctx.n() / 2 { p.flag = true; break; } }", "!p.flag || old.count(|q| old[q].x == 0) > old.n() / 2", "!p.flag"],
         ["for e in &p.v { if *e > p.x { p.x = *e; break; } }", "p.x >= o.x", "p.v.iter().all(|e| *e <= p.x)"],
     ]);
 }
@@ -52,7 +55,7 @@ fn element_wise_updates() {
     assert_claims(&[
         ["for (q, m) in mailbox.iter() { if m.flag { p.peers.insert(q); } }", "p.peers.all(|q| o.peers.contains(q) || old[*q].flag)", "p.peers == o.peers"],
         ["for e in &p.v { p.set.remove(e); }", "p.set.all(|e| o.set.contains(e) && !p.v.contains(e))", "p.set == o.set"],
-        ["for e in &p.v { if *e > 1 { p.set.insert(*e - 1); } else { p.set.remove(e); } }", "!p.v.contains(&3) || p.set.contains(&2)", "!p.v.contains(&2) || p.set.contains(&1)"],
+        ["for e in &p.v { if *e > 1 { p.set.insert(*e); } else { p.set.remove(e); } }", "p.v.iter().all(|e| p.set.contains(e) == (*e > 1))", "o.set.is_subset(&p.set)"],
         ["for (q, m) in mailbox.iter() { p.pairs.insert((q, m.x)); }", "p.pairs.all(|pair| o.pairs.contains(pair) || old[pair.0].x == pair.1)", "p.pairs == o.pairs"],
         ["for k in 0..p.v.len() { p.v[k] += 1; }", "p.v.len() == o.v.len() && (0..p.v.len()).all(|k| p.v[k] == o.v[k] + 1)", "p.v == o.v"],
         ["for k in 0..p.v.len().min(p.w.len()) { p.v[k] = p.v[k].max(p.w[k]); }", "p.v.iter().zip(&p.w).all(|(a, b)| a >= b)", "p.v.len() < p.w.len() || p.v.starts_with(&p.w)"],

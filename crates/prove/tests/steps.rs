@@ -64,7 +64,7 @@ const FIELDS: [(&str, &str); 17] = [
     ("votes", "BTreeMap<usize, (usize, u64)>"),
 ];
 
-pub fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
+fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
     let text = format!("{update} {right} {wrong} ");
     let is_mentioned =
         |name: &str| text.split('.').any(|rest| rest.strip_prefix(name).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric)));
@@ -74,7 +74,7 @@ pub fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
 
 /// The names of the conditions that are not proved, without their places, each with whether it is refuted. The formulas must cover the
 /// algorithm, allow the evaluator's steps, and allow no others.
-pub fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
+fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
     let lowering = lower_within(algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
@@ -122,7 +122,7 @@ pub fn assert_not_covered(cases: &[(&str, &str)]) {
     let line = 1 + SOURCE.lines().position(|line| line.contains("UPDATE")).expect("the source has a place for it");
     for (update, reason) in cases {
         let problem = lower_within(&algorithm(update, "true", "true"), Duration::MAX).problem;
-        let is_it = |gap: &String| gap.contains(reason) && gap.contains(&format!("{line}:"));
+        let is_it = |gap: &String| gap.contains(reason) && gap.contains(&format!("line {line},"));
         assert!(problem.uncovered.iter().any(is_it), "{update}: {:?}", problem.uncovered);
         assert!(!problem.conditions.iter().any(|condition| condition.name.starts_with("property/")), "{update}");
     }

@@ -64,7 +64,10 @@ pub(super) fn check_value(terms: &Terms, at: Pos, value: &Value) -> Lowered<()> 
     Err(Trouble { at, what })
 }
 
-/// The formula, or an error if it is too large.
+/// The formula, or an error if it is too large or not closed.
 pub(super) fn checked(terms: &Terms, formula: Term) -> Lowered<Term> {
+    if terms.facts(formula).open {
+        return Err(Trouble { at: Pos::default(), what: "its formula has a free variable, which is a defect of Heardof".into() });
+    }
     check_value(terms, Pos::default(), &Value::Scalar(formula)).map(|()| formula)
 }

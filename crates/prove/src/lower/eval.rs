@@ -12,7 +12,6 @@
 
 use super::bounds::{Usage, check_value};
 use super::panics::always_panics;
-use super::patterns::has_binding_alternatives;
 use super::simplify::under;
 pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
@@ -184,9 +183,11 @@ impl<'w, 'a> Eval<'w, 'a> {
     pub(super) fn deferring<T>(&mut self, work: impl FnOnce(&mut Self) -> Lowered<T>) -> Lowered<(T, Vec<Obligation>)> {
         let deferred = std::mem::replace(&mut self.deferred, (self.scope.len(), self.path.len()));
         let outer = std::mem::take(&mut self.obligations);
-        let result = work(self)?;
+        let result = work(self);
         self.deferred = deferred;
-        Ok((result, std::mem::replace(&mut self.obligations, outer)))
+        // Also after an error: the obligations up to an error are demanded, and these have free variables.
+        let own = std::mem::replace(&mut self.obligations, outer);
+        Ok((result?, own))
     }
 
     // Variables.
@@ -515,10 +516,6 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut c = self.here(fits);
         self.assume(c);
         if let Some(guard) = &arm.guard {
-            // If the guard fails, Rust tries it again with the variables of the next alternative that matches.
-            if has_binding_alternatives(&arm.pat) {
-                return trouble(at, "a guard after alternatives that bind variables is unsupported; write one arm for each alternative");
-            }
             let guard = self.further_condition(c, guard)?;
             c = self.terms().and([c, guard]);
         }

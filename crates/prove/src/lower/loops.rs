@@ -212,13 +212,10 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
         let recurrence = Recurrence::new(self.terms(), cells, segment.clone(), step, varying);
         let needs_state = duties.iter().any(|duty| recurrence.cells.is_read(&self.world.terms, duty.formula));
-        let outcome = if recurrence.cells.is_read(&self.world.terms, ends) {
-            self.until_state(at, recurrence.clone(), ends, &touched)?
-        } else {
-            self.until_item(at, recurrence.clone(), ends, needs_state)?
+        let Some(Outcome { result, ended, reached, meanwhile }) = self.until(at, recurrence.clone(), ends, needs_state)? else {
+            return Ok(None);
         };
-        let Some(Outcome { result, ended, reached, meanwhile }) = outcome else { return Ok(None) };
-        let Recurrence { mut cells, .. } = recurrence;
+        let mut cells = recurrence.cells;
         for duty in duties {
             segment.duties.push(Obligation { formula: cells.instantiate(self.terms(), duty.formula, &meanwhile), ..duty });
         }
@@ -227,8 +224,13 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(Some(ended))
     }
 
-    /// A loop that ends at the first item that satisfies `ends`, whatever came before.
-    fn until_item(&mut self, at: Pos, mut recurrence: Recurrence, ends: Term, needs_state: bool) -> Lowered<Option<Outcome>> {
+    /// A loop that ends after the first item that satisfies `ends`.
+    fn until(&mut self, at: Pos, mut recurrence: Recurrence, mut ends: Term, needs_state: bool) -> Lowered<Option<Outcome>> {
+        // Up to that item, the states are those of the loop that never ends.
+        if recurrence.cells.is_read(&self.world.terms, ends) {
+            let Some(state) = self.solve_earlier(at, &recurrence) else { return Ok(None) };
+            ends = recurrence.cells.instantiate(self.terms(), ends, &state);
+        }
         let terms = self.terms();
         let goes_on = terms.not(ends);
         let (reached, mut last) = (recurrence.segment.all_earlier(terms, goes_on), None);
@@ -250,19 +252,6 @@ impl<'w, 'a> Eval<'w, 'a> {
             *value = terms.ite(ended, after, *value);
         }
         Ok(Some(Outcome { result, ended, reached, meanwhile }))
-    }
-
-    /// A loop whose end depends on its state: one more cell says that it has ended, and keeps the others from changing.
-    fn until_state(&mut self, at: Pos, mut recurrence: Recurrence, ends: Term, touched: &[usize]) -> Lowered<Option<Outcome>> {
-        let terms = self.terms();
-        let mut cells = recurrence.cells;
-        let flag = cells.add_flag(terms);
-        let reads = cells.reads(terms);
-        touched.iter().for_each(|cell| recurrence.step[*cell] = terms.ite(reads[flag], reads[*cell], recurrence.step[*cell]));
-        recurrence.step.push(terms.or([reads[flag], ends]));
-        let recurrence = Recurrence::new(terms, cells, recurrence.segment, recurrence.step, [touched, &[flag]].concat());
-        let Some((result, meanwhile)) = self.solve(at, &recurrence).zip(self.solve_earlier(at, &recurrence)) else { return Ok(None) };
-        Ok(Some(Outcome { ended: result[flag], reached: self.terms().not(meanwhile[flag]), result, meanwhile }))
     }
 
     fn carried_values(&self, carried: &Carried) -> Vec<Value> {

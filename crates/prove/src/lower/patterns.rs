@@ -7,17 +7,6 @@ use crate::term::Term;
 use heardof_core::ir::Pos;
 use heardof_core::typed::{Constructor, Member, Pattern, Variable};
 
-/// Whether the pattern has alternatives that bind variables.
-pub(super) fn has_binding_alternatives(pattern: &Pattern) -> bool {
-    match pattern {
-        Pattern::Wild | Pattern::Bind(_) | Pattern::Nat(_) | Pattern::Bool(_) => false,
-        Pattern::At(_, inner) => has_binding_alternatives(inner),
-        Pattern::Tuple(parts) => parts.iter().any(has_binding_alternatives),
-        Pattern::Construct(_, fields) => fields.iter().any(|(_, part)| has_binding_alternatives(part)),
-        Pattern::Or(_) => !pattern.variables().is_empty(),
-    }
-}
-
 impl Eval<'_, '_> {
     /// Binds the pattern of a `let` or of a closure's parameter, which must match.
     pub(super) fn bind_irrefutable(&mut self, at: Pos, pattern: &Pattern, value: Value) -> Lowered<()> {

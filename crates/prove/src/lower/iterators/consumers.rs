@@ -9,7 +9,7 @@
 use super::{MAX_UNROLLED, Segment, Stream};
 use crate::lower::eval::{Eval, closure, trouble};
 use crate::lower::members::{Candidates, Side};
-use crate::lower::substitute::{for_some, minus, substitute, sum};
+use crate::lower::substitute::{defined, for_some, minus, substitute, sum};
 use crate::lower::value::{Members, Value, less};
 use crate::lower::world::Lowered;
 use crate::term::{Term, Var};
@@ -136,8 +136,10 @@ impl<'a> Eval<'_, 'a> {
     ) -> Lowered<(Term, Vec<(Var, Term)>)> {
         let terms = self.terms();
         let guard = segment.guard(terms);
-        if segment.keys.is_empty() {
-            return Ok((guard, vec![]));
+        let (open, mut fixed) = defined(terms, &segment.keys, guard);
+        let guard = substitute(terms, guard, &fixed);
+        if open.is_empty() {
+            return Ok((guard, fixed));
         }
         let exists = segment.without_gaps(terms).map(|span| terms.lt(span.after, span.last));
         if let (Some(span), Some(exists), None) = (segment.span, exists, key) {
@@ -148,11 +150,13 @@ impl<'a> Eval<'_, 'a> {
         // Equal items need no order among them.
         let order = segment.rank.iter().filter(|_| key != Some(&segment.item)).map(|part| Value::Scalar(*part));
         let mut parts: Vec<Value> = key.cloned().into_iter().chain(order).collect();
-        let rank = if parts.len() == 1 { parts.remove(0) } else { Value::Tuple(parts) };
-        let some = exists.unwrap_or_else(|| for_some(terms, &segment.keys, guard));
-        let binding = self.choose_given(at, name, Candidates { variables: &segment.keys, guard, rank: Some((&rank, side)) }, some)?;
+        let rank = if parts.len() == 1 { parts.remove(0) } else { Value::Tuple(parts) }.substituted(terms, &fixed);
+        let some = exists.unwrap_or_else(|| for_some(terms, &open, guard));
+        let chosen = self.choose_given(at, name, Candidates { variables: &open, guard, rank: Some((&rank, side)) }, some)?;
+        let terms = self.terms();
+        fixed.iter_mut().for_each(|(_, value)| *value = substitute(terms, *value, &chosen));
         // The chosen keys are the witness that there is an item, so the engine needs no other.
-        Ok((exists.unwrap_or_else(|| substitute(self.terms(), guard, &binding)), binding))
+        Ok((exists.unwrap_or_else(|| substitute(terms, guard, &chosen)), [fixed, chosen].concat()))
     }
 
     /// The set of the items, or the map with the first value of each key.

@@ -63,13 +63,6 @@ impl Cells {
         Ok(Cells { all, values, keys })
     }
 
-    /// Adds a cell that belongs to no variable and is false at first.
-    pub(super) fn add_flag(&mut self, terms: &mut Terms) -> usize {
-        let symbol = terms.declare("cell", &[], Sort::Bool, Role::Given);
-        self.all.push(Cell { symbol, position: Position::top(terms), start: terms.bool(false) });
-        self.all.len() - 1
-    }
-
     /// The state in which every cell is its symbol.
     pub(super) fn reads(&self, terms: &mut Terms) -> State {
         self.all.iter().map(|cell| cell.read(terms)).collect()
