@@ -1,17 +1,17 @@
-//! Each case of `pass/control.rs` has the same result as text and as compiled code, on random states.
+//! Each case of `control/cases.rs` has the same result as compiled code, as the text of the macros and as that of the reader, on random states.
 
-#[path = "pass/control.rs"]
 #[rustfmt::skip]
 #[allow(clippy::all, clippy::pedantic)]
-mod source;
+mod cases;
 
+use cases::{Control, Pair, Role};
 use heardof::core::Program;
 use heardof::core::datum::Datum;
 use heardof::core::machine::{Machine, Moment, Native};
 use heardof::prelude::*;
-use source::{Control, Pair, Role};
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::path::Path;
 
 const CASES: usize = 84;
 const STATES: usize = 120;
@@ -60,7 +60,10 @@ impl Random {
 #[test]
 fn the_text_of_each_case_means_what_its_code_does() {
     let native = Native::<Control>::new().unwrap_or_else(|e| panic!("{e}"));
-    let program = Program::new(native.algorithm()).unwrap_or_else(|e| panic!("{e}"));
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/control/cases.rs");
+    let reading = heardof_reader::read(&file, &|path: &Path| std::fs::read(path), include_str!("../src/problems.rs")).expect("it is there");
+    assert_eq!(reading.errors, []);
+    let programs = [native.algorithm(), &reading.algorithms[0].algorithm].map(|text| Program::new(text).unwrap_or_else(|e| panic!("{e}")));
     let (id, parameters) = (Pid::new(0), ().to_datum());
     let phase = Phase::new(0);
     let at =
@@ -74,9 +77,9 @@ fn the_text_of_each_case_means_what_its_code_does() {
         let (mut random, mut has_effect) = (Random(case as u64), false);
         for _ in 0..STATES {
             let state = random.state(case).to_datum();
-            let (code, text) = (step(&native, &state), step(&program, &state));
+            let code = step(&native, &state);
             has_effect |= code.1.as_ref().is_some_and(|next| *next != state);
-            if code != text {
+            if let Some(text) = programs.iter().map(|program| step(program, &state)).find(|text| *text != code) {
                 wrong.insert(case, format!("case {case} in {state}:\n  code {code:?}\n  text {text:?}"));
             }
         }
