@@ -8,19 +8,22 @@ use std::fmt::Write;
 
 const GRAMMAR: &str = include_str!("ordinary/grammar.txt");
 
-/// The fields besides `a`: name, type, and the statement that keeps its values few.
-const FIELDS: [(&str, &str, &str); 11] = [
-    ("v", "Vec<usize>", "p.v.truncate(2);"),
-    ("o", "Option<usize>", ""),
-    ("r", "[usize; 2]", ""),
-    ("e", "Vec<Entry>", "p.e.truncate(2);"),
-    ("q", "Set<Entry>", ""),
-    ("s", "Set<usize>", "p.s.retain(|x| *x < 3);"),
-    ("m", "Map<usize, usize>", "p.m.retain(|x, y| *x < 2 && *y < 3);"),
-    ("w", "Map<Pid, usize>", ""),
-    ("t", "BTreeSet<usize>", "p.t.retain(|x| *x < 3);"),
-    ("b", "BTreeMap<usize, usize>", "p.b.retain(|x, y| *x < 2 && *y < 3);"),
-    ("k", "Role", ""),
+/// A field of the state: name, type, first value, and the statement that keeps its values few.
+type Field = (&'static str, &'static str, &'static str, &'static str);
+
+/// The fields besides `a` and `seen`.
+const FIELDS: [Field; 11] = [
+    ("v", "Vec<usize>", "vec![]", "p.v.truncate(2);"),
+    ("o", "Option<usize>", "Default::default()", ""),
+    ("r", "[usize; 2]", "[0, 1]", ""),
+    ("e", "Vec<Entry>", "Vec::new()", "p.e.truncate(2);"),
+    ("q", "Set<Entry>", "Default::default()", ""),
+    ("s", "Set<usize>", "Default::default()", "p.s.retain(|x| *x < 3);"),
+    ("m", "Map<usize, usize>", "Default::default()", "p.m.retain(|x, y| *x < 2 && *y < 3);"),
+    ("w", "Map<Pid, usize>", "Default::default()", ""),
+    ("t", "BTreeSet<usize>", "Default::default()", "p.t.retain(|x| *x < 3);"),
+    ("b", "BTreeMap<usize, usize>", "Default::default()", "p.b.retain(|x, y| *x < 2 && *y < 3);"),
+    ("k", "Role", "Default::default()", ""),
 ];
 
 /// The items that a source has if it contains the text before them.
@@ -54,52 +57,80 @@ struct Scope {
     absent: Vec<String>,
 }
 
+impl Scope {
+    /// Whether `code` mentions nothing that is absent. `p.e` is not mentioned by `p.extend`.
+    fn admits(&self, code: &str) -> bool {
+        let mentions = |text: &String| code.match_indices(text).any(|(at, _)| !code[at + text.len()..].starts_with(char::is_alphabetic));
+        !self.absent.iter().any(mentions)
+    }
+}
+
+/// The parts in which sources differ.
+struct Parts {
+    fields: Vec<Field>,
+    sends_logs: bool,
+    update: String,
+    /// What `seen` is after a round, the invariant, and the property.
+    claims: [String; 3],
+}
+
 /// The source of a seed. Its state is called `Case`.
 pub fn source(seed: u64) -> String {
     let dice = &mut Dice::new(seed);
     // Logs are the main use of collections, so half of the states have a `Vec`.
-    let chosen = [dice.below(FIELDS.len()), if dice.percent(50) { 0 } else { dice.below(FIELDS.len()) }];
-    let (fields, others): (Vec<_>, Vec<_>) = FIELDS.iter().enumerate().partition(|(k, _)| chosen.contains(k));
-    let mut absent: Vec<String> = others.iter().flat_map(|(_, (name, ..))| [format!("P.{name}"), format!("p.{name}")]).collect();
-    let sends_logs = chosen.contains(&0) && dice.percent(40);
-    let (mailbox, message, sent) = if sends_logs { ("logs", "Vec<usize>", "p.v.clone()") } else { ("mailbox", "usize", "p.a") };
+    let chosen = [*dice.one_of(&FIELDS), if dice.percent(50) { FIELDS[0] } else { *dice.one_of(&FIELDS) }];
+    let (fields, others): (Vec<Field>, Vec<Field>) = FIELDS.iter().partition(|field| chosen.contains(field));
+    let mut absent: Vec<String> = others.iter().flat_map(|(name, ..)| [format!("P.{name}"), format!("p.{name}")]).collect();
+    let sends_logs = chosen.contains(&FIELDS[0]) && dice.percent(40);
     absent.extend([if sends_logs { "mailbox" } else { "logs" }, "{ break", "» break", "{ continue;"].map(String::from));
     let process = Scope { states: vec!["p"], numbers: vec![], absent };
     let mut claim = Scope { states: vec!["s[i]", "s[j]"], ..process.clone() };
     claim.absent.extend(["mailbox", "logs", "ctx"].map(String::from));
 
-    // `seen` makes one claim true by construction, unless the two expansions differ.
-    let observed = expand(dice, "int", &Scope { states: vec!["§"], ..claim.clone() }, 2);
-    let predicted =
-        if dice.percent(70) { observed.clone() } else { expand(dice, "int", &Scope { states: vec!["§"], ..claim.clone() }, 1) };
-    let mut update = format!("let o = p.clone();\np.seen = {};\n", observed.replace('§', "o"));
+    // The claim about `seen` is true if both expansions are the same.
+    let of_one_state = Scope { states: vec!["§"], ..claim.clone() };
+    let observed = expand(dice, "int", &of_one_state, 2);
+    let predicted = if dice.percent(70) { observed.clone() } else { expand(dice, "int", &of_one_state, 1) };
+    let mut update = format!("p.seen = {};\n", observed.replace('§', "o"));
     for _ in 0..1 + dice.below(2) {
         let depth = 1 + dice.below(3);
         let _ = writeln!(update, "{}", expand(dice, "do", &process, depth));
     }
     if dice.percent(70) {
-        let _ = writeln!(update, "p.a = p.a.min(2);\n{}", fields.iter().map(|(_, (.., bound))| *bound).collect::<String>());
+        let _ = writeln!(update, "p.a = p.a.min(2);\n{}", fields.iter().map(|(.., bound)| *bound).collect::<String>());
     }
-    let declared: String = fields.iter().map(|(_, (name, ty, _))| format!("pub {name}: {ty}, ")).collect();
-    let first = |name: &str, ty: &str| {
-        if ty.starts_with('[') {
-            "[0, 1]"
-        } else if name == "v" || name == "e" {
-            "vec![]"
-        } else {
-            "Default::default()"
-        }
-    };
-    let initial: String = fields.iter().map(|(_, (name, ty, _))| format!("{name}: {}, ", first(name, ty))).collect();
-    let (invariant, property) = (expand(dice, "bool", &claim, 2), expand(dice, "bool", &claim, 2));
-    let predicted = predicted.replace('§', "old[i]");
+    let claims = [predicted.replace('§', "old[i]"), expand(dice, "bool", &claim, 2), expand(dice, "bool", &claim, 2)];
+    written(&Parts { fields, sends_logs, update, claims })
+}
+
+/// A source with each production once, except for those that need a loop around them or logs as messages.
+pub fn every_production() -> String {
+    let scope =
+        Scope { states: vec!["p"], numbers: vec![], absent: ["logs", "{ break", "» break", "{ continue;"].map(String::from).into() };
+    let (dice, mut update) = (&mut Dice::new(0), String::new());
+    let productions = GRAMMAR.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(" = "));
+    for (kind, code) in productions.filter(|(_, code)| scope.admits(code)) {
+        let code = filled(dice, code, &scope, 1);
+        let _ = match kind {
+            "do" => writeln!(update, "{code}"),
+            "iter" | "exact" => writeln!(update, "let _ = {code}.count();"),
+            _ => writeln!(update, "let _ = &{code};"),
+        };
+    }
+    written(&Parts { fields: FIELDS.into(), sends_logs: false, update, claims: ["0", "true", "true"].map(String::from) })
+}
+
+fn written(Parts { fields, sends_logs, update, claims: [predicted, invariant, property] }: &Parts) -> String {
+    let (mailbox, message, sent) = if *sends_logs { ("logs", "Vec<usize>", "p.v.clone()") } else { ("mailbox", "usize", "p.a") };
+    let declared: String = fields.iter().map(|(name, ty, ..)| format!("pub {name}: {ty}, ")).collect();
+    let initial: String = fields.iter().map(|(name, _, first, _)| format!("{name}: {first}, ")).collect();
     let text = format!(
         "#[derive(State)]\npub struct Case {{ {declared}pub a: usize, pub seen: usize }}
 #[process]\nimpl Process for Case {{\ntype Input = bool;\ntype Rounds = (First,);
 fn init(input: bool, _ctx: &Context) -> Self {{\nSelf {{ {initial}a: input as usize, seen: 0 }}\n}}\n}}
 pub struct First;\n#[round]\nimpl Round<Case> for First {{\ntype Message = {message};
 fn send(p: &Case, _ctx: &Context) -> Outbox<{message}> {{\nbroadcast({sent})\n}}
-fn update(p: &mut Case, {mailbox}: &Mailbox<{message}>, ctx: &Context) {{\n{update}}}\n}}
+fn update(p: &mut Case, {mailbox}: &Mailbox<{message}>, ctx: &Context) {{\nlet o = p.clone();\n{update}}}\n}}
 #[spec]\nimpl Case {{
 #[property]\npub fn predicted(old: &System<Self>, new: &System<Self>) -> bool {{\nnew.forall(|i| new[i].seen == {predicted})\n}}
 #[invariant]\npub fn kept(s: &System<Self>) -> bool {{\ns.forall_pairs(|i, j| {invariant})\n}}
@@ -116,8 +147,13 @@ fn expand(dice: &mut Dice, kind: &str, scope: &Scope, depth: usize) -> String {
     }
     let is_leaf = depth == 0 || (kind != "do" && dice.percent(20));
     let productions = GRAMMAR.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(" = "));
-    let applies = |code: &&str| !(is_leaf && code.contains('«')) && !scope.absent.iter().any(|text| mentions(code, text));
+    let applies = |code: &&str| !(is_leaf && code.contains('«')) && scope.admits(code);
     let code = dice.one_of(&productions.filter(applies).collect::<Vec<_>>()).to_owned();
+    filled(dice, code, scope, depth)
+}
+
+/// A production with its holes expanded.
+fn filled(dice: &mut Dice, code: &'static str, scope: &Scope, depth: usize) -> String {
     let mut out = String::new();
     for (k, part) in code.split(['«', '»']).enumerate() {
         if k % 2 == 0 {
@@ -138,11 +174,6 @@ fn expand(dice: &mut Dice, kind: &str, scope: &Scope, depth: usize) -> String {
         out.push_str(&expand(dice, kind, &inner, depth - 1));
     }
     out
-}
-
-/// Whether `code` contains `text`, and no letter follows it.
-fn mentions(code: &str, text: &str) -> bool {
-    code.match_indices(text).any(|(at, _)| !code[at + text.len()..].starts_with(char::is_alphabetic))
 }
 
 /// Whether `code` has a variable with the name of that in `number`, which is written like `x`, `*x` or `e.term`.

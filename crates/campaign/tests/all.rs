@@ -1,6 +1,8 @@
 //! The tests of the campaign.
 
+mod ordinary;
 mod reductions;
+mod reference;
 mod rewrites;
 mod rustc;
 mod short;

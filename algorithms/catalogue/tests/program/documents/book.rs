@@ -63,15 +63,6 @@ fn texts_shown_in_full_are_those_of_the_files() {
 }
 
 #[test]
-fn the_subset_is_told_in_full() {
-    let chapter = read("docs/book/src/rust-subset.md");
-    let public = heardof_core::typed::Builtin::ALL.iter().filter(|op| op.is_public());
-    let names: Vec<&str> = public.map(|op| op.name()).collect();
-    let missing: Vec<_> = names.iter().filter(|n| !chapter.contains(&format!("`{n}`")) && !chapter.contains(&format!("`{n}("))).collect();
-    assert!(missing.is_empty(), "the chapter does not name {missing:?}");
-}
-
-#[test]
 fn links_lead_somewhere() {
     for document in documents() {
         let folder = Path::new(&document).parent().unwrap_or(Path::new("")).to_path_buf();

@@ -1,0 +1,25 @@
+//! The grammar of ordinary Rust has every operation that the generator from the table lacks.
+
+use heardof_builtins::{Builtin, Derived};
+use heardof_campaign::ordinary::every_production;
+use heardof_campaign::reading::read;
+use heardof_campaign::synthesize::operations;
+use heardof_core::typed::Resolution;
+use std::collections::BTreeSet;
+
+#[test]
+fn the_grammar_uses_every_operation() {
+    let (mut primitive, mut derived): (BTreeSet<Builtin>, BTreeSet<Derived>) = (operations().collect(), BTreeSet::new());
+    let text = every_production();
+    let algorithm = read(&text).unwrap_or_else(|error| panic!("{text}\n{error}"));
+    let resolution = Resolution::of(&algorithm).expect("the reader has accepted it");
+    for body in algorithm.all_functions().filter_map(|function| function.body.as_ref().ok()) {
+        body.walk(&mut |e| {
+            primitive.extend(resolution.builtin(e));
+            derived.extend(resolution.derived(e));
+        });
+    }
+    let missing_primitive: Vec<_> = Builtin::ALL.iter().filter(|op| op.is_public() && !primitive.contains(op)).collect();
+    let missing_derived: Vec<_> = Derived::ALL.iter().filter(|op| !derived.contains(op)).collect();
+    assert!(missing_primitive.is_empty() && missing_derived.is_empty(), "{missing_primitive:?} {missing_derived:?}");
+}
