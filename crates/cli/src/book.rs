@@ -36,6 +36,7 @@ chapters! {
     Catalogue = "../../../docs/book/src/catalogue.md";
     Language = "../../../docs/book/src/language.md";
     RustSubset = "../../../docs/book/src/rust-subset.md";
+    Operations = "../../../docs/book/src/operations.md";
     YourOwnCrate = "../../../docs/book/src/your-own-crate.md";
     Exercise = "../../../docs/book/src/exercise.md";
     Glossary = "../../../docs/book/src/glossary.md";
