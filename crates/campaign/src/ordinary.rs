@@ -15,7 +15,7 @@ type Field = (&'static str, &'static str, &'static str, &'static str);
 const FIELDS: [Field; 11] = [
     ("v", "Vec<usize>", "vec![]", "p.v.truncate(2);"),
     ("o", "Option<usize>", "Default::default()", ""),
-    ("r", "[usize; 2]", "[0, 1]", ""),
+    ("r", "[u8; 2]", "[0, 1]", ""),
     ("e", "Vec<Entry>", "Vec::new()", "p.e.truncate(2);"),
     ("q", "Set<Entry>", "Default::default()", ""),
     ("s", "Set<usize>", "Default::default()", "p.s.retain(|x| *x < 3);"),

@@ -1,4 +1,4 @@
-//! How the frozen types [`Sort`], [`Datum`] and [`Ty`] carry `Vec`, arrays, `BTreeSet`, `BTreeMap` and iterators. **No stable API.**
+//! How the frozen types [`Sort`], [`Datum`] and [`Ty`](crate::ir::sorts::Ty) carry `Vec`, arrays, `BTreeSet`, `BTreeMap` and iterators. **No stable API.**
 //!
 //! | Rust | sort | datum | type |
 //! |---|---|---|---|
@@ -10,13 +10,10 @@
 //! Only inference tells a `BTreeSet` from a `Set`, because their methods differ. For every other tool it is a struct.
 
 use crate::datum::{Datum, Sort, interned};
-use crate::ir::sorts::Ty;
 use std::sync::Arc;
 
 /// The key of a sequence.
-const POSITION: &str = "$position";
-/// The key in the type of an iterator.
-const ITERATOR: &str = "$iterator";
+pub(crate) const POSITION: &str = "$position";
 /// The name of a sequence as a datum.
 const SEQUENCE: &str = "$sequence";
 /// The name of the struct around a `BTreeSet` or a `BTreeMap`, and the key in its type.
@@ -91,59 +88,5 @@ impl Datum {
     #[doc(hidden)]
     pub fn as_btree(&self) -> Option<&Datum> {
         if let Datum::Struct(BTREE, _, fields) = self { fields.first() } else { None }
-    }
-}
-
-impl Ty {
-    fn keyed(word: &'static str, inner: Ty) -> Ty {
-        Ty::Map(Box::new(Ty::Word(word)), Box::new(inner))
-    }
-
-    fn as_keyed(&self, word: &'static str) -> Option<&Ty> {
-        match self {
-            Ty::Map(key, inner) if **key == Ty::Word(word) => Some(inner),
-            _ => None,
-        }
-    }
-
-    /// A `Vec`, a slice or an array.
-    #[doc(hidden)]
-    pub fn sequence(element: Ty) -> Ty {
-        Ty::keyed(POSITION, element)
-    }
-
-    /// The type of the elements, if it is a sequence.
-    #[doc(hidden)]
-    pub fn as_sequence(&self) -> Option<&Ty> {
-        self.as_keyed(POSITION)
-    }
-
-    /// An iterator.
-    #[doc(hidden)]
-    pub fn iterator(item: Ty) -> Ty {
-        Ty::keyed(ITERATOR, item)
-    }
-
-    /// The type of the items, if it is an iterator.
-    #[doc(hidden)]
-    pub fn as_iterator(&self) -> Option<&Ty> {
-        self.as_keyed(ITERATOR)
-    }
-
-    /// The `BTreeSet` or `BTreeMap` with the contents of this `Set` or `Map`.
-    #[doc(hidden)]
-    pub fn btree(contents: Ty) -> Ty {
-        Ty::keyed(BTREE, contents)
-    }
-
-    /// The `Set` or `Map` inside, if it is a `BTreeSet` or a `BTreeMap`.
-    #[doc(hidden)]
-    pub fn as_btree(&self) -> Option<&Ty> {
-        self.as_keyed(BTREE)
-    }
-
-    /// Whether it is the key of one of these types, and so no type of values.
-    pub(crate) fn is_reserved(&self) -> bool {
-        matches!(self, Ty::Word(POSITION | ITERATOR | BTREE))
     }
 }

@@ -224,8 +224,8 @@ struct Inference<'a> {
     /// The unknowns that stand for written names which inference does not know, with those names.
     opaque: Vec<(Ty, String)>,
     instances: instances::Instances<'a>,
-    /// Whether a sort or a written type is an array.
-    has_arrays: bool,
+    /// The types of the elements of all arrays in sorts and written types.
+    array_elements: Vec<Ty>,
     /// The result so far; its types still contain unknowns.
     resolution: Resolution<'a>,
 }
@@ -275,8 +275,8 @@ impl<'a> Inference<'a> {
             methods: callable(algorithm).filter(|f| f.params.first().is_some_and(|p| p == "self")).map(|f| f.name.clone()).collect(),
             ..Self::around([&algorithm.state, &algorithm.parameters, &algorithm.request], solver, structs, signatures)
         };
-        let mut sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message));
-        inference.has_arrays = sorts.any(|sort| sort.any(&|part| part.array_len().is_some()));
+        let sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message));
+        inference.array_elements = sorts.flat_map(collections::array_elements).collect();
         inference.resolution.changing = callable(algorithm).map(|f| (f.name.as_str(), reserved::changed_parameters(f))).collect();
         inference
     }
@@ -289,7 +289,7 @@ impl<'a> Inference<'a> {
         signatures: BTreeMap<String, Signature>,
     ) -> Self {
         Inference {
-            has_arrays: structs.values().any(|sort| sort.any(&|part| part.array_len().is_some())),
+            array_elements: structs.values().flat_map(collections::array_elements).collect(),
             solver,
             structs,
             generics: BTreeMap::new(),

@@ -2,8 +2,10 @@
 
 use super::pending::Use;
 use super::{Arg, Demand, Inference, Inferred, SortError, Ty};
+use crate::Sort;
 use crate::ir::Expr;
 use crate::ir::reserved::LoopSyntax;
+use std::cell::RefCell;
 
 /// The type of the items of a `for` loop over a value of this type.
 pub(crate) fn item_of(ty: &Ty) -> Option<Ty> {
@@ -16,6 +18,16 @@ pub(crate) fn item_of(ty: &Ty) -> Option<Ty> {
         Ty::Mailbox(message) => Some(Ty::Tuple(vec![Ty::Pid, (**message).clone()])),
         _ => None,
     }
+}
+
+/// The types of the elements of the arrays in a sort.
+pub(super) fn array_elements(sort: &Sort) -> Vec<Ty> {
+    let found = RefCell::new(vec![]);
+    sort.any(&|part| {
+        found.borrow_mut().extend(part.array_len().and(part.as_sequence()).map(Ty::of));
+        false
+    });
+    found.into_inner()
 }
 
 impl<'a> Inference<'a> {
@@ -76,13 +88,21 @@ impl<'a> Inference<'a> {
 
     /// Arrays have the type of a `Vec`, but another default value.
     pub(super) fn check_defaults(&self) -> Inferred<()> {
-        fn has_sequence(ty: &Ty) -> bool {
-            ty.as_sequence().is_some() || matches!(ty, Ty::Tuple(items) if items.iter().any(has_sequence))
-        }
-        let mut defaults = self.demands.iter().filter(|demand| self.has_arrays && demand.is == Demand::Default);
-        let Some(demand) = defaults.find(|demand| has_sequence(&self.solver.settled(&demand.of))) else { return Ok(()) };
+        let mut defaults = self.demands.iter().filter(|demand| demand.is == Demand::Default);
+        let Some(demand) = defaults.find(|demand| self.may_have_array(&self.solver.settled(&demand.of))) else { return Ok(()) };
         let message = "this default may be that of an array or of a `Vec`; write the value: `[x; N]` or `Vec::new()`".to_string();
         Err(SortError { function: demand.function.clone(), at: demand.at, message })
+    }
+
+    fn may_have_array(&self, ty: &Ty) -> bool {
+        let may_be = |element: &Ty, other: &Ty| other.has_unknowns() || element.has_unknowns() || other == element;
+        match ty {
+            _ if let Some(element) = ty.as_sequence() => {
+                self.array_elements.iter().any(|other| may_be(element, &self.solver.settled(other)))
+            }
+            Ty::Tuple(items) => items.iter().any(|item| self.may_have_array(item)),
+            _ => false,
+        }
     }
 
     /// The parameters that a function changes, and its body.

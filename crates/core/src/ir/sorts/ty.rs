@@ -1,5 +1,6 @@
 //! Sorts with unknowns, and unification.
 
+use crate::collections::{BTREE, POSITION};
 use crate::datum::Sort;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -124,6 +125,64 @@ impl Ty {
             Ty::Map(k, v) => vec![k, v],
             _ => vec![],
         }
+    }
+}
+
+/// The key in the type of an iterator.
+const ITERATOR: &str = "$iterator";
+
+/// The types that [`crate::collections`] describes.
+impl Ty {
+    fn keyed(word: &'static str, inner: Ty) -> Ty {
+        Ty::Map(Box::new(Ty::Word(word)), Box::new(inner))
+    }
+
+    fn as_keyed(&self, word: &'static str) -> Option<&Ty> {
+        match self {
+            Ty::Map(key, inner) if **key == Ty::Word(word) => Some(inner),
+            _ => None,
+        }
+    }
+
+    /// A `Vec`, a slice or an array.
+    #[doc(hidden)]
+    pub fn sequence(element: Ty) -> Ty {
+        Ty::keyed(POSITION, element)
+    }
+
+    /// The type of the elements, if it is a sequence.
+    #[doc(hidden)]
+    pub fn as_sequence(&self) -> Option<&Ty> {
+        self.as_keyed(POSITION)
+    }
+
+    /// An iterator.
+    #[doc(hidden)]
+    pub fn iterator(item: Ty) -> Ty {
+        Ty::keyed(ITERATOR, item)
+    }
+
+    /// The type of the items, if it is an iterator.
+    #[doc(hidden)]
+    pub fn as_iterator(&self) -> Option<&Ty> {
+        self.as_keyed(ITERATOR)
+    }
+
+    /// The `BTreeSet` or `BTreeMap` with the contents of this `Set` or `Map`.
+    #[doc(hidden)]
+    pub fn btree(contents: Ty) -> Ty {
+        Ty::keyed(BTREE, contents)
+    }
+
+    /// The `Set` or `Map` inside, if it is a `BTreeSet` or a `BTreeMap`.
+    #[doc(hidden)]
+    pub fn as_btree(&self) -> Option<&Ty> {
+        self.as_keyed(BTREE)
+    }
+
+    /// Whether it is the key of one of these types, and so no type of values.
+    pub(crate) fn is_reserved(&self) -> bool {
+        matches!(self, Ty::Word(POSITION | ITERATOR | BTREE))
     }
 }
 

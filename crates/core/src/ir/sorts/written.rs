@@ -53,8 +53,9 @@ impl<'a> Inference<'a> {
         }
         if let Some(inner) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
             let element = inner.rsplit_once(';').filter(|(_, len)| !len.contains(']')).map_or(inner, |(element, _)| element);
-            self.has_arrays |= element != inner;
-            return Ok(Ty::sequence(self.written(element, generics)?));
+            let ty = self.written(element, generics)?;
+            self.array_elements.extend((element != inner).then(|| ty.clone()));
+            return Ok(Ty::sequence(ty));
         }
         let (path, arguments) = text.strip_suffix('>').and_then(|rest| rest.split_once('<')).unwrap_or((text, ""));
         let name = path.trim_end_matches([':', ' ']).rsplit("::").next().unwrap_or(path).trim();

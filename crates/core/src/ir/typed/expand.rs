@@ -17,7 +17,7 @@ pub(super) use build::Builder;
 
 use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, Ty, WordOp};
 use super::{StdBTreeMap, StdFunction, StdMap, StdOption, StdVec};
-use build::Site;
+use build::{Site, is_plain};
 
 /// An expansion, or the reason why there is none.
 pub(super) type Expanded = Result<Expr, String>;
@@ -85,17 +85,17 @@ impl Site<'_> {
                 if let Node::Tuple(pair) = &entry.node
                     && pair.len() == 2
                     && member.index == 1
-                    && places::is_plain(&pair[0]) =>
+                    && is_plain(&pair[0]) =>
             {
                 pair[1].clone()
             }
             Node::Not(number) if matches!(number.ty, Ty::Nat | Ty::Word(_)) => self.call(WordOp::Not, [*number]),
-            Node::Set(place, value) if !places::is_plain(&place) => {
+            Node::Set(place, value) if !is_plain(&place) => {
                 let value = self.simple(*value);
                 let place = self.stable(*place)?;
                 self.assign(place, value)
             }
-            Node::Builtin(op, operands) if op.effects().contains(Effects::ASSIGNS) && !places::is_plain(&operands[0]) => {
+            Node::Builtin(op, operands) if op.effects().contains(Effects::ASSIGNS) && !is_plain(&operands[0]) => {
                 let operands = self.evaluated(operands, &[0])?;
                 self.change(op, operands[0].clone(), &operands[1..])
             }

@@ -86,7 +86,7 @@ impl Site<'_> {
     /// `value` if it is a literal, a variable or a field of one; otherwise a variable that has it.
     pub(super) fn simple(&mut self, value: Expr) -> Expr {
         let is_literal = matches!(value.node, Node::Nat(_) | Node::Bool(_) | Node::Unit);
-        if is_literal || super::places::is_plain(&value) { value } else { self.bind(value) }
+        if is_literal || is_plain(&value) { value } else { self.bind(value) }
     }
 
     /// A call of a primitive whose result type follows from its operands.
@@ -220,6 +220,15 @@ impl Site<'_> {
 /// The parameters and the body of an operand that is a closure according to its row.
 pub(super) fn parts(closure: &Expr) -> (Vec<(Pattern, Ty)>, Expr) {
     closure.closure().map_or_else(|| (vec![], closure.clone()), |lambda| (lambda.params.clone(), (*lambda.body).clone()))
+}
+
+/// Whether it is a variable or a chain of fields of one.
+pub(super) fn is_plain(e: &Expr) -> bool {
+    match &e.node {
+        Node::Var(_) => true,
+        Node::Field(of, _) => is_plain(of),
+        _ => false,
+    }
 }
 
 fn member(index: usize) -> Member {

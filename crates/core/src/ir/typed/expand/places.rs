@@ -1,7 +1,7 @@
 //! Assignments to places inside collections and options, as assignments to a variable or its fields.
 
 use super::Expanded;
-use super::build::Site;
+use super::build::{Site, is_plain};
 use crate::Sort;
 use crate::ir::Pos;
 use crate::typed::{Arm, Builtin, Constructor, Expr, MapOp, Member, Node, PanicOp, Pattern, Ty, VecOp};
@@ -40,15 +40,6 @@ impl<'e> Step<'e> {
     fn base(&self) -> &'e Expr {
         let (Step::Field(base) | Step::Element(base, _) | Step::Entry(base, _) | Step::Inside(base) | Step::Variant(base, ..)) = self;
         base
-    }
-}
-
-/// Whether it is a variable or a chain of fields of one.
-pub(super) fn is_plain(e: &Expr) -> bool {
-    match &e.node {
-        Node::Var(_) => true,
-        Node::Field(of, _) => is_plain(of),
-        _ => false,
     }
 }
 

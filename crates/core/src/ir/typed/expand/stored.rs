@@ -3,8 +3,8 @@
 //! Example: `let it = v.iter().take(k); it.count()` becomes `let v' = v; let k' = k; v'.iter().take(k').count()`. The operands are
 //! evaluated at the `let`, and the closures when the chain is consumed, as in Rust.
 
-use super::build::Site;
-use super::places::{is_plain, overlaps};
+use super::build::{Site, is_plain};
+use super::places::overlaps;
 use crate::typed::{Builtin, Effects, Expr, Node, Pattern, Ty, Variable};
 
 impl Site<'_> {
