@@ -23,6 +23,7 @@ chapters! {
     Speed = "../../../docs/book/src/speed.md";
     Prove = "../../../docs/book/src/prove.md";
     WhenAProofFails = "../../../docs/book/src/when-a-proof-fails.md";
+    Raft = "../../../docs/book/src/raft.md";
     Simulate = "../../../docs/book/src/simulate.md";
     Found = "../../../docs/book/src/found.md";
     Run = "../../../docs/book/src/run.md";
