@@ -7,7 +7,7 @@
 
 use super::eval::{Eval, trouble};
 use super::value::Value;
-use super::words::{bounds, is_signed, within};
+use super::words::{bounds, ends, is_signed, within};
 use super::world::Lowered;
 use crate::term::Term;
 use heardof_core::Sort as Data;
@@ -149,19 +149,6 @@ impl<'a> Eval<'_, 'a> {
     fn signed_literal(&mut self, at: Pos, k: i64) -> Lowered<Term> {
         let magnitude = self.written(at, k.unsigned_abs())?;
         Ok(self.terms().times(k.signum(), magnitude))
-    }
-}
-
-/// The least and the largest number of a word of at most 32 bits.
-pub(super) fn ends(at: Pos, operation: &str, word: &Data) -> Lowered<(i64, i64)> {
-    match bounds(word) {
-        [Some(least), Some(most)] => Ok((least, most)),
-        _ => trouble(
-            at,
-            format!(
-                "{operation} of `{word}` is unsupported, because the prover takes 64 bits for unbounded; use `+`, `-` and `*`, or 32 bits"
-            ),
-        ),
     }
 }
 

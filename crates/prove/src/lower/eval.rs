@@ -11,14 +11,13 @@
 //! binds `v` to `vote(c)`, and the field `x` of `p` is afterwards `if c ∈ HO(i) ∧ has_vote(c) then vote(c) else x(i)`.
 
 use super::bounds::{Usage, check_value};
-use super::panics::always_panics;
 use super::simplify::under;
 pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
 use super::world::{Lowered, Place, Trouble, World};
 use crate::term::{Term, TermNode, Terms, Var};
 use heardof_core::ir::{Op, Pos};
-use heardof_core::typed::{Arm, Effects, Expr, Function, Lambda, Node, Variable};
+use heardof_core::typed::{Arm, Builtin, Effects, Expr, Function, Lambda, Node, PanicOp, Variable};
 
 /// The evaluating process and its round: what `ctx` stands for.
 #[derive(Clone, Copy, Debug)]
@@ -99,6 +98,15 @@ pub(super) fn trouble<T>(at: Pos, what: impl Into<String>) -> Lowered<T> {
 /// An argument that is a closure according to the operation's row.
 pub(super) fn closure(argument: &Expr) -> Lowered<&Lambda> {
     argument.closure().map_or_else(|| trouble(argument.at, "expected a closure"), Ok)
+}
+
+/// Whether no evaluation of `e` has a value.
+fn always_panics(e: &Expr) -> bool {
+    match &e.node {
+        Node::Builtin(Builtin::Panic(PanicOp::Reached | PanicOp::Assertion), _) => true,
+        Node::Block(items) => items.iter().any(always_panics),
+        _ => false,
+    }
 }
 
 impl<'w, 'a> Eval<'w, 'a> {

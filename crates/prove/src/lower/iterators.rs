@@ -16,7 +16,7 @@ mod segment;
 pub(super) use segment::{MAX_UNROLLED, Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
-use super::substitute::{as_terms, fresh, substitute, sum};
+use super::substitute::{as_terms, for_all, fresh, substitute, sum};
 use super::symbols::scalar;
 use super::value::{Sequence, Value};
 use super::words::is_signed;
@@ -111,7 +111,7 @@ impl<'a> Eval<'_, 'a> {
         for duty in std::mem::take(&mut segment.duties) {
             let terms = self.terms();
             let body = terms.implies(pulled, duty.formula);
-            let formula = super::substitute::for_all(terms, &segment.keys, body);
+            let formula = for_all(terms, &segment.keys, body);
             self.owe(Obligation { formula, ..duty });
         }
     }

@@ -22,8 +22,8 @@ use super::world::Lowered;
 use crate::term::{Fun, Term};
 use cells::{Cells, State};
 use heardof_core::Sort as Data;
-use heardof_core::ir::Pos;
 use heardof_core::ir::sorts::Ty;
+use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Effects, Expr, Loop, Node, Variable};
 use recurrence::Recurrence;
 use std::collections::BTreeSet;
@@ -385,7 +385,7 @@ fn is_independent(between: &[&Expr], inner: &Loop, carried: &Carried) -> bool {
 fn bound_by(e: &Expr) -> Vec<&Variable> {
     match &e.node {
         Node::Let(pattern, _) | Node::LetCond(pattern, _) => pattern.variables(),
-        Node::Op(heardof_core::ir::Op::And, a, b) => [bound_by(a), bound_by(b)].concat(),
+        Node::Op(Op::And, a, b) => [bound_by(a), bound_by(b)].concat(),
         _ => vec![],
     }
 }

@@ -7,16 +7,7 @@ use super::eval::Eval;
 use super::value::Value;
 use super::world::Lowered;
 use heardof_core::ir::sorts::Ty;
-use heardof_core::typed::{Builtin, Expr, Node, PanicOp};
-
-/// Whether no evaluation of `e` has a value.
-pub(super) fn always_panics(e: &Expr) -> bool {
-    match &e.node {
-        Node::Builtin(Builtin::Panic(PanicOp::Reached | PanicOp::Assertion), _) => true,
-        Node::Block(items) => items.iter().any(always_panics),
-        _ => false,
-    }
-}
+use heardof_core::typed::{Expr, PanicOp};
 
 impl<'a> Eval<'_, 'a> {
     pub(super) fn of_panic(&mut self, e: &'a Expr, op: PanicOp, args: &'a [Expr]) -> Lowered<Value> {

@@ -8,7 +8,6 @@
 //! An algorithm that only compares its values has no facts about `u64`: whatever holds of all integers holds of those, and a counterexample
 //! can be shifted into the program's range ([`crate::finite::from_zero`]).
 
-use super::bits::ends;
 use super::eval::{Eval, trouble};
 use super::symbols::Symbols;
 use super::value::Value;
@@ -57,6 +56,19 @@ pub(super) fn bounds(word: &Data) -> [Option<i64>; 2] {
     let Some(range) = word.range() else { return [None, None] };
     let narrow = |end: &i128| i64::try_from(*end).ok().filter(|end| end.unsigned_abs() <= u64::from(u32::MAX));
     [narrow(range.start()), narrow(range.end())]
+}
+
+/// The least and the largest number of a word of at most 32 bits.
+pub(super) fn ends(at: Pos, operation: &str, word: &Data) -> Lowered<(i64, i64)> {
+    match bounds(word) {
+        [Some(least), Some(most)] => Ok((least, most)),
+        _ => trouble(
+            at,
+            format!(
+                "{operation} of `{word}` is unsupported, because the prover takes 64 bits for unbounded; use `+`, `-` and `*`, or 32 bits"
+            ),
+        ),
+    }
 }
 
 pub(super) fn is_signed(word: &Data) -> bool {

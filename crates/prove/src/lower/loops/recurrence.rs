@@ -15,6 +15,7 @@ use super::valid::is_valid;
 use crate::lower::eval::Eval;
 use crate::lower::iterators::Segment;
 use crate::lower::substitute::{Substitution, as_terms, defined, for_some, substitute, sum};
+use crate::lower::words::literal;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
 use std::collections::{BTreeMap, BTreeSet};
@@ -156,7 +157,7 @@ impl Recurrence {
         found
     }
 
-    /// The same loop for the keys of some cells: without the items that cannot change them, and with the keys that then have their result.
+    /// The loop for one valuation of the keys of some cells, without the items that cannot change them there; and these keys.
     fn element_wise(&self, terms: &mut Terms, group: &[usize]) -> Option<(Recurrence, Vec<Var>)> {
         let keys = group.iter().map(|cell| self.keys(*cell)).max_by_key(|keys| keys.len()).filter(|keys| !keys.is_empty())?;
         let (mut narrow, reads) = (self.clone(), self.cells.reads(terms));
@@ -271,7 +272,7 @@ impl Eval<'_, '_> {
     fn counter(&mut self, at: Pos, recurrence: &mut Recurrence, cell: usize) -> Option<Term> {
         let zero_symbol = self.zero_symbol();
         let terms = self.terms();
-        let amounts = recurrence.amounts(terms, cell, &|terms, t| crate::lower::words::literal(terms, zero_symbol, t))?;
+        let amounts = recurrence.amounts(terms, cell, &|terms, t| literal(terms, zero_symbol, t))?;
         let (cells, zero) = (&recurrence.cells, terms.int(0));
         let given = cells.instantiate(terms, cells.all[cell].position.given, &cells.mixed(&[], &[]));
         let start = terms.ite(given, cells.all[cell].start, zero);
