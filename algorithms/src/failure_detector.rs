@@ -68,6 +68,11 @@ impl FailureDetector {
                 || old[i].missed.get(&j).is_some_and(|m| *m >= old.parameters().rounds)
         })
     }
+    /// Every process has a counter for every process.
+    #[invariant]
+    pub fn all_counted(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| s[i].missed.contains_key(&j))
+    }
     /// Whom all have heard in every round, nobody suspects.
     #[invariant]
     pub fn accuracy(s: &System<Self>) -> bool {

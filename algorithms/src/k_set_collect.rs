@@ -80,6 +80,41 @@ impl<V: Value + Ord> KSetCollect<V> {
     pub fn something(_n: usize, b: &Bound) -> bool {
         b.k > 0
     }
+    /// A process knows its own proposal until it settles, and what it knows is true.
+    #[invariant]
+    pub fn from_inputs(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].settled || s[i].known.contains_key(&i))
+            && s.forall_pairs(|i, q| s[i].known.get(&q).is_none_or(|v| *v == s.initially(q).x))
+    }
+    /// Who has settled knows a proposal, and misses fewer than k.
+    #[invariant]
+    pub fn knows_enough(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].settled || (!s[i].known.is_empty() && s.count(|q| !s[i].known.contains_key(&q)) < s.parameters().k))
+    }
+    /// A decision is the smallest proposal that its process has settled on.
+    #[invariant]
+    pub fn smallest(s: &System<Self>) -> bool {
+        s.forall(|i| {
+            s[i].decision.as_ref().is_none_or(|d| {
+                s[i].settled && s.exists(|q| s[i].known.get(&q) == Some(d)) && s.forall(|q| s[i].known.get(&q).is_none_or(|v| d <= v))
+            })
+        })
+    }
+    /// The proposals that `i` does not know.
+    pub fn missed(s: &System<Self>, i: Pid) -> Set<V> {
+        s.image(|q| if s[i].known.contains_key(&q) { None } else { Some(s.initially(q).x.clone()) })
+    }
+    /// Each process that `i` does not know has one proposal.
+    #[lemma]
+    pub fn one_value_each(old: &System<Self>, _new: &System<Self>) -> bool {
+        old.forall(|i| Self::missed(old, i).len() <= old.count(|q| !old[i].known.contains_key(&q)))
+    }
+    /// Who has the greatest decision has missed all other decisions.
+    #[lemma]
+    pub fn one_value_more(old: &System<Self>, _new: &System<Self>) -> bool {
+        let decisions = old.image(|i| old[i].decision.clone());
+        decisions.last().is_none_or(|d| old.forall(|i| !old[i].decision.is(d) || decisions.len() <= Self::missed(old, i).len() + 1))
+    }
     /// Everybody hears everybody.
     #[liveness]
     pub fn complete(ho: &HeardOf<Self>) -> bool {

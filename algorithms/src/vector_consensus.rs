@@ -65,6 +65,51 @@ impl<V: Value + Ord> VectorConsensus<V> {
     pub fn irrevocability(old: &System<Self>, new: &System<Self>) -> bool {
         new.forall(|i| old[i].decision.is_none() || new[i].decision == old[i].decision)
     }
+    /// Estimates and decisions have an entry for every process.
+    #[invariant]
+    pub fn complete(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, q| s[i].estimates.contains_key(&q) && s[i].decision.as_ref().is_none_or(|d| d.contains_key(&q)))
+    }
+    /// More than 2n/3 hold each entry of a decision.
+    #[invariant]
+    pub fn locked(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, q| s[i].decision.as_ref().is_none_or(|d| 3 * s.count(|j| s[j].estimates.get(&q) == d.get(&q)) > 2 * s.n()))
+    }
+    /// Nobody decides before the proposals were exchanged.
+    #[invariant]
+    pub fn not_at_once(s: &System<Self>) -> bool {
+        s.round() > 0 || s.forall(|i| s[i].decision.is_none())
+    }
+    /// An estimate is ⊥ or the proposal.
+    #[invariant]
+    pub fn from_inputs(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, q| s[i].estimates.get(&q).is_none_or(|v| v.is_none() || v.is(&s.initially(q).x)))
+    }
+    /// After the first round, every new estimate is an old one.
+    #[lemma]
+    pub fn nothing_new(old: &System<Self>, new: &System<Self>) -> bool {
+        old.round() == 0 || new.forall_pairs(|i, q| old.exists(|j| new[i].estimates.get(&q) == old[j].estimates.get(&q)))
+    }
+    /// More than 2n/3 held each entry of a decision before the round.
+    #[lemma]
+    pub fn decided_by_many(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall_pairs(|i, q| {
+            new[i]
+                .decision
+                .as_ref()
+                .is_none_or(|d| old.round() > 0 && 3 * old.count(|j| old[j].estimates.get(&q) == d.get(&q)) > 2 * old.n())
+        })
+    }
+    /// Who holds an entry of a decision keeps it: whoever hears enough hears it most often.
+    #[lemma]
+    pub fn kept(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall_pairs(|i, q| {
+            new[i]
+                .decision
+                .as_ref()
+                .is_none_or(|d| new.forall(|j| implies(old[j].estimates.get(&q) == d.get(&q), new[j].estimates.get(&q) == d.get(&q))))
+        })
+    }
     /// A space-uniform round with more than 2n/3 processes.
     #[liveness]
     pub fn good_round(ho: &HeardOf<Self>) -> bool {
