@@ -216,6 +216,7 @@ fn collections_and_loops_have_a_notation() {
         ("for (from, v) in mailbox.iter() { p.y = *v; }", "for q ∈ dom(mb_p) do\n"),
         ("let mut o = mailbox.max().copied(); if let Some(v) = o.take() { p.y = v; }", "if v = take_out(o) and v ≠ ⊥ then"),
         ("if matches!(p.x, 7) { return; } p.y = 1;", "unless x_p = 7 do"),
+        ("p.log.pop(); if !ctx.coin() { return; } p.y = 1;", "    if coin_p then\n"),
         ("p.raise(3);", "state_p := raise_p(3)\n"),
     ];
     for (update, expected) in table {

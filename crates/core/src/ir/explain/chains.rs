@@ -48,7 +48,7 @@ impl<'a> Chain<'a> {
     fn variables(&mut self, pattern: &Pattern) -> Item {
         let name = match pattern {
             Pattern::Tuple(parts) => return Item::Tuple(parts.iter().map(|part| self.variables(part)).collect()),
-            Pattern::Bind(variable) => &*variable.name,
+            Pattern::Bind(variable) => variable.name.trim_start_matches('$'),
             _ => "e",
         };
         Item::Term(self.inner.reserve(name))

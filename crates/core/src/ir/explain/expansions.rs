@@ -1,11 +1,10 @@
-//! Hides the temporaries that expansions introduce. Unlike a variable of the source, a temporary is bound and read at one position.
+//! Hides the temporaries that expansions introduce. Their names begin with `$`.
 //!
-//! Example: `p.step_down(t)` expands to `let (a, b) = step_down(p, t); p = b; a`, and is printed as `state_p := step_down_p(t)`.
+//! Example: `p.step_down(t)` expands to `let ($a, $b) = step_down(p, t); p = $b; $a`, and is printed as `state_p := step_down_p(t)`.
 
 use super::formula::{Formula, Level, Meaning, Notation, applied, is_stable};
 use super::layout::{Doc, cat, text};
-use crate::ir::Pos;
-use crate::typed::{Constructor, Expr, Node, Pattern, Ty, Variable};
+use crate::typed::{Constructor, Effects, Expr, Node, PanicOp, Pattern, Ty, Variable};
 
 /// How a statement is printed.
 pub(super) enum Shown {
@@ -14,9 +13,25 @@ pub(super) enum Shown {
     AsItIs,
 }
 
-/// Whether the `let` at this position, which `later` follow, binds a temporary.
-fn is_temporary(variable: &Variable, at: Pos, later: &[Expr]) -> bool {
-    at != Pos::default() && later.iter().any(|e| e.any(&|e| e.variable() == Some(variable) && e.at == at))
+fn is_temporary(variable: &Variable) -> bool {
+    variable.name.starts_with('$')
+}
+
+/// The name of a variable, without the mark of a temporary.
+pub(super) fn written(variable: &Variable) -> String {
+    variable.name.trim_start_matches('$').into()
+}
+
+/// Whether the first of these statements does nothing but compute a result that their block discards, or test that a place exists.
+pub(super) fn is_discarded(statements: &[Expr]) -> bool {
+    match &statements[0].node {
+        _ if statements[0].effects().contains(Effects::ASSIGNS) => false,
+        Node::Let(Pattern::Bind(name), value) if is_temporary(name) || value.call_of(PanicOp::Unwrap).is_some() => {
+            statements[1..].iter().all(|later| later.variable().is_some() || !later.mentions(name))
+        }
+        Node::Var(name) => is_temporary(name),
+        _ => statements.len() > 1 && statements[0].call_of(PanicOp::Unwrap).is_some(),
+    }
 }
 
 impl Notation<'_> {
@@ -29,16 +44,16 @@ impl Notation<'_> {
                 self.scope.extend(self.meaning(value).map(|meaning| (name.clone(), meaning)));
                 Shown::Hidden
             }
-            Node::Let(Pattern::Bind(name), value) if is_temporary(name, first.at, later) && is_stable(name, value, later) => {
+            Node::Let(Pattern::Bind(name), value) if is_temporary(name) && is_stable(name, value, later) => {
                 self.name(name, value);
                 Shown::Hidden
             }
             Node::Let(pattern @ Pattern::Tuple(_), call)
-                if matches!(call.node, Node::Call(..)) && pattern.variables().iter().any(|name| is_temporary(name, first.at, later)) =>
+                if matches!(call.node, Node::Call(..)) && pattern.variables().iter().any(|name| is_temporary(name)) =>
             {
                 Shown::As(self.changing_call(&pattern.variables(), call, later))
             }
-            Node::Set(place, value) if value.variable().is_some() && value.at == first.at && self.is_same(place, value) => Shown::Hidden,
+            Node::Set(place, value) if value.variable().is_some_and(is_temporary) && self.is_same(place, value) => Shown::Hidden,
             Node::Var(_) if first.ty == Ty::Unit => Shown::Hidden,
             _ => Shown::AsItIs,
         }

@@ -6,7 +6,7 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
-use super::expansions::Shown;
+use super::expansions::{Shown, written};
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
 use super::sequences::asserted;
 use crate::collections::BTREE;
@@ -50,7 +50,7 @@ pub(super) enum Meaning {
 impl Meaning {
     /// The variables of a pattern, each printed by its name.
     pub(super) fn by_name(p: &Pattern) -> Names {
-        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(variable.name.to_string()))).collect()
+        p.variables().into_iter().map(|variable| (variable.clone(), Meaning::Term(written(variable)))).collect()
     }
 }
 
@@ -168,7 +168,7 @@ impl<'a> Notation<'a> {
                 Some(Meaning::State(mark, i)) => atom(format!("state_{i}{mark}")),
                 Some(Meaning::Message(parts)) => atom(format!("⟨{}⟩", parts.join(", "))),
                 Some(Meaning::Mailbox) => atom("mb_p"),
-                _ => atom(symbol(&variable.name)),
+                _ => atom(symbol(&written(variable))),
             },
             // A `BTreeSet` or `BTreeMap` is printed as its contents.
             Node::Field(of, _) if self.typed.sort(&of.ty).is_some_and(|sort| sort.as_btree().is_some()) => self.formula(of),
@@ -484,7 +484,7 @@ pub(super) fn pattern(p: &Pattern) -> String {
     let list = |ps: Vec<String>| ps.join(", ");
     match p {
         Pattern::Wild => "_".into(),
-        Pattern::Bind(variable) => variable.name.to_string(),
+        Pattern::Bind(variable) => written(variable),
         Pattern::At(variable, p) => format!("{} = {}", variable.name, pattern(p)),
         Pattern::Nat(k) => k.to_string(),
         Pattern::Bool(b) => b.to_string(),

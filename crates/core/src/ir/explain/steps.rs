@@ -7,7 +7,7 @@
 //!     x_p := v
 //! ```
 
-use super::expansions::Shown;
+use super::expansions::{Shown, is_discarded};
 use super::formula::{Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol};
 use super::layout::{Doc, cat, group, infix, separated, text, words};
 use super::sequences::asserted;
@@ -222,6 +222,13 @@ impl<'a> Notation<'a> {
     /// The cases of an `if`, with those of `else if` behind it.
     pub(super) fn branches<'e>(&self, e: &'e Expr, out: &mut Vec<Case<'a, 'e>>) {
         match &e.node {
+            // `if !c { return; } rest`
+            Node::If(c, nothing, rest)
+                if let (Node::Not(c), Node::Unit) = (&c.node, &nothing.node)
+                    && out.is_empty() =>
+            {
+                out.extend([(Some(self.at(c, Level::Any)), self.clone(), &**rest), (None, self.clone(), &**nothing)]);
+            }
             Node::If(c, a, b) => {
                 let (condition, inner) = self.condition(c);
                 out.push((Some(condition), inner, a));
@@ -276,7 +283,14 @@ impl<'a> Notation<'a> {
 
     /// Prints the first `count` statements of a block.
     fn statements(&mut self, listing: &mut Listing, indent: usize, es: &[Expr], count: usize) {
+        // The caller prints the last statement if it needs its value.
+        let needed = &es[count..];
         for k in 0..count {
+            if is_discarded(&es[k..])
+                && !matches!(&es[k].node, Node::Let(Pattern::Bind(name), _) if needed.iter().any(|e| e.mentions(name)))
+            {
+                continue;
+            }
             match self.shown(&es[k..]) {
                 Shown::Hidden => {}
                 Shown::As(statement) => listing.line(indent, statement),
