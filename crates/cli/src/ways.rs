@@ -2,7 +2,7 @@
 
 use crate::Failure;
 use crate::registry::Registry;
-use heardof_prove::prove::{ABANDONED, Method, Proof, Verdict};
+use heardof_prove::prove::{Method, Proof, Verdict};
 use heardof_prove::ways::Ways;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -47,7 +47,7 @@ impl Known {
             let ways = self.0.entry(algorithm.into()).or_default();
             match (proof.way, &proof.verdict) {
                 (Some(way), Verdict::Proved(_)) => _ = ways.insert(proof.name.clone(), way),
-                (_, Verdict::Unknown(why)) if why == ABANDONED => {}
+                _ if proof.is_abandoned() => {}
                 _ => _ = ways.remove(&proof.name),
             }
             if let Verdict::Proved(Method::Rounds(steps)) = &proof.verdict {

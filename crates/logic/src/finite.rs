@@ -37,6 +37,7 @@ use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope, Short};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 /// How many subterms, counted once for each choice of their variables, an expansion may have.
@@ -119,8 +120,8 @@ pub fn search(solver: &mut Solver, terms: &Terms, formulas: &[Term], sizes: &Siz
     Ok(Outcome::NotFound(failures))
 }
 
-/// As [`search`], but all questions together take about `budget` of work. The first `skipped` universes are left out, and those that
-/// turn out to have no model are added to this number: a later search of the same sizes continues where this one ended.
+/// As [`search`], but all questions together take about `budget` of work, and only the universes with the numbers `wanted` are tried.
+/// Those that turn out to have no model are removed from its start: a later search of the same sizes continues where this one ended.
 ///
 /// # Errors
 /// When the solver is gone.
@@ -130,10 +131,10 @@ pub fn resume(
     formulas: &[Term],
     sizes: &Sizes,
     budget: Duration,
-    skipped: &mut usize,
+    wanted: &mut Range<usize>,
 ) -> Result<Option<Box<Model>>, SolverError> {
     let meter = solver.effort().meter();
-    for (k, scope) in universes(terms, formulas, sizes).into_iter().enumerate().skip(*skipped) {
+    for (k, scope) in universes(terms, formulas, sizes).into_iter().enumerate().take(wanted.end).skip(wanted.start) {
         if meter.exceeds(budget) {
             break;
         }
@@ -143,7 +144,7 @@ pub fn resume(
             Ok(Some(model)) => return Ok(Some(Box::new(model))),
             Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => return Err(error),
             Err(Obstacle::Undecided(_)) => {}
-            Ok(None) | Err(_) => *skipped += usize::from(k == *skipped),
+            Ok(None) | Err(_) => wanted.start += usize::from(k == wanted.start),
         }
     }
     Ok(None)

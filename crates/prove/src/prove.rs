@@ -7,6 +7,7 @@
 
 mod queue;
 mod steps;
+mod survey;
 mod task;
 
 use crate::certificate;
@@ -25,6 +26,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use steps::Steps;
+use survey::survey;
 use task::Task;
 
 /// How to prove.
@@ -44,15 +46,15 @@ pub struct Settings {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Shortcuts {
-    /// Once a condition is refuted, the others of its problem get only as many attempts as it took. Those that need more are unknown, with
-    /// the reason [`ABANDONED`].
+    /// Once a condition is refuted, the others of its problem get only as many attempts as it took. Those that need more are unknown: see
+    /// [`Proof::is_abandoned`]. Where there are collections, a search for small counterexamples precedes all attempts.
     pub stop_at_refutation: bool,
     /// The solver's own quantifiers take turns with the engine from the start, although their proofs have no certificate or explanation.
     pub early_quantifiers: bool,
 }
 
 /// Why a condition is unknown that [`Shortcuts::stop_at_refutation`] has cut short.
-pub const ABANDONED: &str = "given up early, because another condition is refuted";
+const ABANDONED: &str = "given up early, because another condition is refuted";
 
 /// The verdict on one condition.
 #[derive(Clone, Debug)]
@@ -184,13 +186,18 @@ fn search(
         let context = Context { problem, steps: &steps[turn.problem], evidence, allowance: settings.timeout / ALLOWANCES };
         Task::new(context, &problem.conditions[turn.condition], settings, settings.timeout.saturating_mul(SLACK))
     };
+    let early = |problem| if stop_at_refutation { survey(problem, settings) } else { Ok(BTreeMap::new()) };
+    let early = problems.iter().map(early).collect::<Result<Vec<_>, _>>()?;
     // A job takes turns until any one condition has its answer.
     let work = |solvers: &mut _, _| {
         let mut back = None;
         let (turn, mut proof) = loop {
             let (turn, begun) = queue.next(back);
             let mut task = begun.unwrap_or_else(|| task(turn));
-            match if queue.is_late(turn) { Some(task.proof(abandoned(), None)) } else { task.run(turn.stage, solvers)? } {
+            if queue.is_late(turn) || !early[turn.problem].is_empty() {
+                break (turn, early[turn.problem].get(&turn.condition).cloned().unwrap_or_else(|| task.proof(abandoned(), None)));
+            }
+            match task.run(turn.stage, solvers)? {
                 Some(proof) => break (turn, proof),
                 None => back = Some((Turn { stage: turn.stage + 1, ..turn }, task)),
             }
@@ -288,6 +295,10 @@ pub(crate) fn one(context: Context<'_>, step: &Condition, settings: &Settings, s
 }
 
 impl Proof {
+    /// Whether it is unknown only because [`Shortcuts::stop_at_refutation`] has cut it short.
+    pub fn is_abandoned(&self) -> bool {
+        matches!(&self.verdict, Verdict::Unknown(why) if why == ABANDONED)
+    }
     /// Whether some part of it is by the solver's own quantifiers.
     fn uses_solver_quantifiers(&self) -> bool {
         match &self.verdict {

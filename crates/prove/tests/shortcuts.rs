@@ -1,19 +1,21 @@
 //! What a search gives up when it may, and that this does not depend on the threads.
 
 use heardof_prove::condition::{Condition, ConditionKind, Hypothesis, Problem};
-use heardof_prove::prove::{ABANDONED, Method, Settings, Shortcuts, Verdict, prove_each_with};
+use heardof_prove::prove::{Method, Proof, Settings, Shortcuts, Verdict, prove_each_with};
 use heardof_prove::smtlib;
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::time::Duration;
 
 const DECLARATIONS: &str = "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe (Set Pid))))\
-                            (declare-fun x (Pid) Int)(declare-fun p () Pid)(declare-fun f (Int) Int)";
+                            (declare-fun x (Pid) Int)(declare-fun p () Pid)(declare-fun f (Int) Int)(declare-fun log (Pid Int) Int)";
 const EASY: [&str; 2] = ["(forall ((i Pid)) (< 0 (x i)))", "(< 0 (x p))"];
 const WRONG_FOR_TWO: [&str; 2] = ["(< 0 (x p))", "(forall ((i Pid)) (< 0 (x i)))"];
 const WRONG_FOR_FOUR: [&str; 2] = ["(< 0 (x p))", "(< n 4)"];
 /// The engine has no term for the instance.
 const FOR_QUANTIFIERS: [&str; 2] = ["(forall ((k Int)) (< 0 (f (* 2 k))))", "(< 0 (f (* 2 (+ (x p) 1))))"];
+const WRONG_ENTRY: [&str; 2] = ["(< 0 (log p 1))", "(forall ((i Pid)) (< 0 (log i 1)))"];
+const RIGHT_ENTRY: [&str; 2] = ["(< 0 (log p 1))", "(<= 0 (log p 1))"];
 
 /// The verdicts on conditions, each a hypothesis and a goal.
 fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> Vec<&'static str> {
@@ -22,7 +24,7 @@ fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> V
     let condition = |(k, pair): (usize, &[smtlib::Assertion])| Condition {
         name: format!("c{k}"),
         kind: ConditionKind::Property,
-        hypotheses: vec![Hypothesis { label: "hypothesis".into(), formula: pair[0].formula }],
+        hypotheses: vec![Hypothesis { label: "round R".into(), formula: pair[0].formula }],
         goal: pair[1].formula,
         steps: vec![],
         missing: vec![],
@@ -31,14 +33,14 @@ fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> V
     let problem = Problem { terms: script.terms, conditions, assumed: vec![], uncovered: vec![], ways: Default::default() };
     let (settings, mut proofs) = (Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads }, vec![]);
     prove_each_with(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found).expect("the solver answers");
-    let word = |verdict: Verdict| match verdict {
+    let word = |proof: Proof| match &proof.verdict {
         Verdict::Proved(Method::Quantified) => "quantifiers",
         Verdict::Proved(_) => "engine",
         Verdict::Refuted(_) => "refuted",
-        Verdict::Unknown(why) if why == ABANDONED => "abandoned",
+        Verdict::Unknown(_) if proof.is_abandoned() => "abandoned",
         Verdict::Unknown(why) => panic!("unknown: {why}"),
     };
-    proofs.into_iter().map(|proof| word(proof.verdict)).collect()
+    proofs.into_iter().map(word).collect()
 }
 
 #[test]
@@ -51,6 +53,9 @@ fn a_refutation_ends_the_search_after_its_stage() {
         (&all[..], false, false, &["refuted", "quantifiers", "refuted", "engine"][..]),
         (&all[..], true, false, &["abandoned", "abandoned", "refuted", "engine"]),
         (&all[..], true, true, &["abandoned", "quantifiers", "refuted", "engine"]),
+        (&[RIGHT_ENTRY, WRONG_ENTRY, EASY], true, false, &["abandoned", "refuted", "abandoned"]),
+        (&[RIGHT_ENTRY, WRONG_ENTRY, EASY], false, false, &["engine", "refuted", "engine"]),
+        (&[RIGHT_ENTRY, RIGHT_ENTRY], true, false, &["engine", "engine"]),
         (&all[..2], true, false, &["refuted", "quantifiers"]),
     ] {
         let mut shortcuts = Shortcuts::default();

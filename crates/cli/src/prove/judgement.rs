@@ -42,7 +42,7 @@ pub struct Judgement<'a> {
 /// Judges each condition, then each requirement, then the algorithm.
 pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settings) -> Result<Judgement<'a>, Failure> {
     let Attempted { entry, problem, requirements, cross_check, proofs } = attempted;
-    let consistency = vacuity::consistency(problem, settings).map_err(|e| Failure::usage(e.to_string()))?;
+    let consistency = consistency(problem, proofs, settings)?;
     let mut conditions: Vec<Judged<'_>> = proofs.iter().zip(consistency).map(|(proof, c)| Judged::new(proof, c, args.vacuity)).collect();
     if args.solver == args::SolverChoice::Both {
         conditions.iter_mut().zip(opinions(attempted, args, settings)?).for_each(|(judged, opinion)| judged.add_opinion(opinion));
@@ -61,6 +61,16 @@ pub fn judge<'a>(attempted: Attempted<'a>, args: &args::Prove, settings: &Settin
     let complete = has_claim && established && problem.uncovered.is_empty() && cross_check.confirms_a_step();
     let verdict = conditions.iter().fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| all.and(judged.verdict));
     Ok(Judgement { conditions, requirements, has_claim, cross_check, verdict })
+}
+
+/// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not searched: its verdict stays.
+fn consistency(problem: &Problem, proofs: &[Proof], settings: &Settings) -> Result<Vec<Consistency>, Failure> {
+    let matters = |proof: &Proof| !proof.is_abandoned() && !matches!(proof.verdict, prove::Verdict::Refuted(_));
+    let conditions = problem.conditions.iter().zip(proofs).filter(|(_, proof)| matters(proof)).map(|(c, _)| c.clone()).collect();
+    let found = vacuity::consistency(&Problem { conditions, ..problem.clone() }, settings).map_err(|e| Failure::usage(e.to_string()))?;
+    let mut found = found.into_iter();
+    let of = |proof| matters(proof).then(|| found.next()).flatten().unwrap_or_else(|| Consistency::Unknown("not searched".into()));
+    Ok(proofs.iter().map(of).collect())
 }
 
 /// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or the assumptions end every run.

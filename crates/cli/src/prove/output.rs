@@ -20,11 +20,16 @@ pub const NO_CLAIM: &str = "the specification has no property, invariant or term
 /// Prints a table of the conditions, then what is assumed or not covered, then the counterexamples.
 pub fn print_conditions<'a>(problem: &Problem, conditions: impl Iterator<Item = &'a Judged<'a>> + Clone) {
     let mut rows = vec![["condition", "verdict", "seconds", "by"].map(String::from).to_vec()];
-    for j in conditions.clone() {
+    let (abandoned, others): (Vec<_>, Vec<_>) = conditions.clone().partition(|j| j.proof.is_abandoned());
+    for j in others {
         rows.push(vec![j.proof.name.clone(), j.word.into(), format!("{:.2}", j.proof.time.as_secs_f64()), j.means.clone()]);
     }
     if rows.len() > 1 {
         print!("{}", table(&rows));
+    }
+    if let [first, more @ ..] = &abandoned[..] {
+        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        println!("unknown: {}{more}: {}", first.proof.name, first.means);
     }
     problem.assumed.iter().for_each(|p| println!("assumed of the network: {p} (no `ready` blocks)"));
     problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));

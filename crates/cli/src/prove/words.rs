@@ -25,7 +25,7 @@ pub fn means(proof: &Proof) -> String {
             if parts.is_empty() { "propositional".into() } else { parts.join(", ").replace("witnesss", "witnesses") }
         }
         prove::Verdict::Refuted(model) => format!("a counterexample with n = {}, below", model.n),
-        prove::Verdict::Unknown(why) if why == prove::ABANDONED => format!("{why}; --keep-going tries longer"),
+        prove::Verdict::Unknown(why) if proof.is_abandoned() => format!("{why}; --keep-going tries longer"),
         prove::Verdict::Unknown(why) => why.clone(),
     }
 }

@@ -192,7 +192,7 @@ fn of_models_that_differ_by_a_permutation_one_is_searched() {
     let declarations = "(declare-sort Pid 0)(declare-sort E 0)(declare-fun f (Pid) E)(declare-fun c () E)(declare-fun R (E E) Bool)";
     let script = read_one(declarations, "(forall ((i Pid)) (R (f i) c))").unwrap();
     for (elements, expected) in [(1, 1), (2, 8), (3, 14), (4, 15), (5, 15)] {
-        let scope = Scope { frame: Model { opaque: vec![elements], ..empty(3) }, bounded: true, witnesses: vec![] };
+        let scope = Scope { frame: Model { opaque: vec![elements], ..empty(3) }, bounded: true, witnesses: vec![], short: None };
         let mut expander = Expander::new(&script.terms, &scope);
         expander.expand(script.assertions[0].formula).unwrap();
         let conditions = expander.canonical().unwrap();

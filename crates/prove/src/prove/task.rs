@@ -17,6 +17,7 @@ use crate::term::{Term, Terms};
 use crate::ways::Way;
 use heardof_logic::keys;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 /// The label of the last assumption.
@@ -72,8 +73,8 @@ struct History {
     runs: Vec<((Vec<Term>, Manner, u32), Duration)>,
     /// The pieces that suffice, by the number of processes and the seed.
     cores: BTreeMap<(u32, u32), Vec<Hypothesis>>,
-    /// How many universes have no counterexample, by the largest number of processes: see [`finite::resume`].
-    searched: BTreeMap<u32, usize>,
+    /// The universes that may still have a counterexample, by the largest number of processes: see [`finite::resume`].
+    searched: BTreeMap<u32, Range<usize>>,
 }
 
 impl<'a> Task<'a> {
@@ -251,8 +252,14 @@ impl Run<'_> {
         let (terms, formulas) = (&self.formulas.terms, formulas_of(&self.formulas.assumptions));
         let sizes = Sizes { from: 1, to: largest };
         self.solvers[0].reset(&solver_options(seed, budget));
-        let found =
-            finite::resume(&mut self.solvers[0], terms, &formulas, &sizes, budget, self.history.searched.entry(largest).or_default())?;
+        let found = finite::resume(
+            &mut self.solvers[0],
+            terms,
+            &formulas,
+            &sizes,
+            budget,
+            self.history.searched.entry(largest).or_insert(0..usize::MAX),
+        )?;
         Ok(found.map(|model| self.refuted(model)).ok_or_else(|| format!("no counterexample found with n = 1..{largest}")))
     }
     /// A counterexample with `n` processes.

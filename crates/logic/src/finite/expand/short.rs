@@ -153,8 +153,13 @@ impl Expander<'_> {
     pub(super) fn first_witnesses(&mut self, formula: Term, positive: bool, named: u32) -> Result<Term, Obstacle> {
         let source = self.source;
         match (source.node(formula), positive) {
+            _ if !source.facts(formula).quantified || named + 1 >= self.scope.frame.n => self.signed(formula, positive),
             (TermNode::Not(inner), _) => self.first_witnesses(*inner, !positive, named),
             (TermNode::Exists(vars, body), true) | (TermNode::Forall(vars, body), false) => self.choose(vars, *body, positive, named),
+            (TermNode::Or(list), true) | (TermNode::And(list), false) => {
+                let cases = list.iter().map(|&case| self.first_witnesses(case, positive, named)).collect::<Result<Vec<_>, _>>()?;
+                Ok(self.ground.or(cases))
+            }
             (TermNode::And(list), true) | (TermNode::Or(list), false) => {
                 let quantified = list.iter().rposition(|&part| source.facts(part).quantified);
                 let mut parts = vec![];
@@ -163,11 +168,12 @@ impl Expander<'_> {
                 }
                 Ok(self.ground.and(parts))
             }
-            _ => {
-                let expanded = self.expand(formula)?;
-                Ok(if positive { expanded } else { self.ground.not(expanded) })
-            }
+            _ => self.signed(formula, positive),
         }
+    }
+    fn signed(&mut self, formula: Term, positive: bool) -> Result<Term, Obstacle> {
+        let expanded = self.expand(formula)?;
+        Ok(if positive { expanded } else { self.ground.not(expanded) })
     }
     fn choose(&mut self, vars: &[Var], body: Term, positive: bool, named: u32) -> Result<Term, Obstacle> {
         let Some((&var, rest)) = vars.split_first() else { return self.first_witnesses(body, positive, named) };

@@ -29,7 +29,7 @@ fn collections_are_as_short_as_possible_and_maps_are_finite() {
 #[test]
 fn the_order_encoding_agrees_with_the_evaluator() {
     let Some(mut solver) = solver() else { return };
-    let leaf = prop_oneof![Just("x".to_string()), Just("y".to_string()), (0..3).prop_map(|k| k.to_string())];
+    let leaf = prop_oneof![Just("x".to_string()), Just("y".to_string()), (0..3u8).prop_map(|k| k.to_string())];
     let number = leaf.prop_recursive(2, 6, 2, |inner| {
         let forms = prop::sample::select(vec!["(+ A B)", "(- A B)", "(* 2 A)", "(* (- 3) A)", "(ite (< x y) A B)"]);
         (forms, inner.clone(), inner).prop_map(|(form, a, b)| form.replace('A', &a).replace('B', &b))
@@ -53,10 +53,11 @@ fn the_order_encoding_agrees_with_the_evaluator() {
 fn a_resumed_search_skips_the_universes_without_a_model() {
     let Some(mut solver) = solver() else { return };
     let script = read_one(LOGS, "(exists ((i Pid) (j Pid)) (and (has i x) (not (has j x))))").expect("a formula");
-    let mut from = |mut skipped, seconds| {
+    let mut from = |skipped, seconds| {
+        let mut wanted = skipped..9;
         let (sizes, budget) = (Sizes { from: 1, to: 3 }, Duration::from_secs(seconds));
-        let found = resume(&mut solver, &script.terms, &formulas(&script), &sizes, budget, &mut skipped).expect("the solver answers");
-        (found.map(|model| model.n), skipped)
+        let found = resume(&mut solver, &script.terms, &formulas(&script), &sizes, budget, &mut wanted).expect("the solver answers");
+        (found.map(|model| model.n), wanted.start)
     };
     assert_eq!([from(0, 0), from(0, 60), from(2, 60)], [(None, 0), (Some(2), 1), (Some(3), 2)]);
 }
