@@ -10,16 +10,16 @@
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whether a collection with numbers as keys occurs in the formulas.
+/// Whether a collection occurs in the formulas.
 pub fn occur(terms: &Terms, formulas: &[Term]) -> bool {
     terms.occurring(formulas).into_iter().any(|fun| is_collection(terms.symbol(fun)))
 }
 
-/// Whether a symbol is a part of a collection in the state, in an input or in a message, with numbers as keys.
+/// Whether a symbol is a part of a collection: in the state with any keys, in an input or in a message with integers as keys.
 pub(crate) fn is_collection(symbol: &Symbol) -> bool {
     let takes = |sort| symbol.arguments.contains(&sort);
     match symbol.role {
-        Role::State | Role::Primed => symbol.arguments.iter().any(|sort| sort.is_number()),
+        Role::State | Role::Primed => symbol.arguments.len() > 1,
         Role::Given => takes(Sort::Process) && takes(Sort::Int) && symbol.result != Sort::Process,
         _ => false,
     }
@@ -131,6 +131,14 @@ impl Walk<'_> {
 mod tests {
     use super::*;
     use crate::smtlib::read_one;
+
+    #[test]
+    fn a_field_with_any_key_is_a_collection() {
+        for (arguments, expected) in [(&[Sort::Process][..], false), (&[Sort::Process; 2], true), (&[Sort::Process, Sort::Time], true)] {
+            let field = Symbol { name: "field".into(), arguments: arguments.to_vec(), result: Sort::Bool, role: Role::State };
+            assert_eq!(is_collection(&field), expected, "{arguments:?}");
+        }
+    }
 
     #[test]
     fn what_is_compared_with_a_key_is_a_key() {

@@ -68,7 +68,7 @@ pub(crate) enum Manner {
 pub(crate) struct Profile {
     /// Its goal contains a cardinality.
     pub counts: bool,
-    /// It speaks of collections with numbers as keys.
+    /// It speaks of sequences, maps or sets of records.
     pub keyed: bool,
     pub has_lemmas: bool,
     pub has_steps: bool,
@@ -102,8 +102,8 @@ const GLANCE: &[Entry] = &[
 const PASS: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
     (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 4, |p| p.keyed),
-    (Attempt::Finite(3), 8, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),
+    (Attempt::Finite(3), 8, |p| p.keyed),
     (Attempt::Quantified, 4, |p| p.hasty && p.keyed && !p.counts),
     (Attempt::Core(2, Manner::Heavy), 12, |p| p.keyed),
     (Attempt::Core(3, Manner::Heavy), 16, |p| p.keyed),
