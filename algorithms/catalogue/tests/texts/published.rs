@@ -1,7 +1,7 @@
 //! The wrong variants are test data: each must have a text that the tools can read, be known by name, and say in a line what is wrong.
 
 use heardof::cli::Registry;
-use heardof_check::{Options, check, induction};
+use heardof_check::{Options, Values, check, induction};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Moment;
 use heardof_core::mailbox::Mailbox;
@@ -64,16 +64,19 @@ fn each_says_in_a_line_what_is_wrong() {
 }
 
 /// The name, how it is found (with `--induction` or without), the smallest n, and what breaks there.
-const FOUND: [(&str, bool, usize, &str); 15] = [
+const FOUND: [(&str, bool, usize, &str); 18] = [
+    ("abd_no_write_back", false, 2, "at_a_majority"),
     ("ben_or_silent_heard", false, 3, "agreement"),
     ("ben_or_two_votes", false, 3, "agreement"),
     ("k_set_flood_min_early", false, 2, "agreement"),
+    ("kafka_high_watermark", false, 3, "durability"),
     ("last_voting_any_value", false, 3, "agreement"),
     ("last_voting_deaf_followers", false, 2, "termination"),
     ("last_voting_forgets_timestamp", false, 2, "agreement"),
     ("last_voting_no_majority", false, 3, "agreement"),
     ("last_voting_published", true, 1, "safety_invariant"),
     ("lattice_agreement_half", false, 2, "comparability"),
+    ("multi_paxos_half", false, 2, "agreement"),
     ("otr_forgetful_stage", true, 2, "agreement"),
     ("otr_vacuous", false, 1, "good_round"),
     ("otr_weak_most_often", false, 4, "agreement"),
@@ -82,13 +85,31 @@ const FOUND: [(&str, bool, usize, &str); 15] = [
     ("two_phase_commit_timeout", false, 1, "unanimity"),
 ];
 
+/// Errors that need bounds of their own: the name, n, the phases, the values, and the property that breaks.
+const BOUNDED: [(&str, usize, usize, usize, &str); 7] = [
+    ("abd_reused_tag", 3, 2, 2, "unique_tags"),
+    ("multi_paxos_any_vote", 3, 3, 2, "agreement"),
+    ("or_set_common_element", 2, 2, 1, "convergence"),
+    ("raft_figure_8", 3, 5, 1, "state_machine_safety"),
+    ("raft_membership_early_change", 4, 5, 1, "leader_completeness"),
+    ("raft_no_previous_term", 3, 3, 1, "state_machine_safety"),
+    ("raft_stale_candidate", 3, 3, 1, "state_machine_safety"),
+];
+
 /// What takes more processes than any tool reaches; a test of its own runs the counterexample.
 const OUT_OF_REACH: [&str; 1] = ["ate_low_threshold"];
 /// The name, the condition that the prover refutes, and the n of the counterexample: out of reach of the checker.
 const REFUTED: [(&str, &str, usize); 1] = [("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11)];
 /// The same of what the checker finds, too.
-const REFUTED_TOO: [(&str, &str, usize); 2] =
-    [("k_set_flood_min_early", "property/Flood/agreement", 2), ("lattice_agreement_half", "inductive/Propose/ordered", 2)];
+const REFUTED_TOO: [(&str, &str, usize); 7] = [
+    ("abd_no_write_back", "inductive/Acknowledge/at_a_majority", 2),
+    ("abd_reused_tag", "lemma/Query/writes_stay", 3),
+    ("k_set_flood_min_early", "property/Flood/agreement", 2),
+    ("lattice_agreement_half", "inductive/Propose/ordered", 2),
+    ("multi_paxos_any_vote", "inductive/Promise/leader_complete", 3),
+    ("multi_paxos_half", "inductive/Learn/outvoted", 2),
+    ("or_set_common_element", "inductive/Gossip/nothing_stale", 2),
+];
 
 /// Every published error that the checker reaches is found, at the smallest n at which it shows.
 #[test]
@@ -107,8 +128,21 @@ fn each_is_refuted() {
         assert!(found.contains(&(n, property)), "{name}: {found:?}");
     }
     let mut named: Vec<&str> = FOUND.iter().map(|(name, ..)| *name).chain(REFUTED.map(|(name, ..)| name)).chain(OUT_OF_REACH).collect();
+    named.extend(BOUNDED.map(|(name, ..)| name));
     named.sort_unstable();
     assert_eq!(named, registry.entries().iter().map(|e| e.name.as_str()).collect::<Vec<_>>());
+}
+
+#[test]
+fn errors_in_collections_break_a_property() {
+    let registry = heardof_catalogue::published(Registry::new());
+    for (name, n, phases, values, property) in BOUNDED {
+        let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
+        let options = Options { n: Some(n..=n), phases: Some(phases), values: Values::Fixed(values), threads: 2, ..Options::default() };
+        let report = check(&*entry.machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+        let found: Vec<&str> = report.violations.iter().map(|v| v.property.as_str()).collect();
+        assert!(found.contains(&property), "{found:?}: heardof check {name} -n {n} --phases {phases} --values {values}");
+    }
 }
 
 /// With Byzantine processes, a counterexample may need more of them than can be enumerated; the prover finds it.
