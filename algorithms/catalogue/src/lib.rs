@@ -109,7 +109,7 @@ const PUBLISHED: &[Text] = &[
     wrong!("otr_forgetful_stage", published::otr_forgetful_stage),
     wrong!("otr_vacuous", published::otr_vacuous),
     wrong!("otr_weak_most_often", published::otr_weak_most_often),
-    wrong!("raft_figure_8", published::raft_figure_8),
+    wrong!("raft_figure8", published::raft_figure_8),
     wrong!("raft_membership_early_change", published::raft_membership_early_change),
     wrong!("raft_no_previous_term", published::raft_no_previous_term),
     wrong!("raft_stale_candidate", published::raft_stale_candidate),
