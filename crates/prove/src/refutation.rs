@@ -11,6 +11,7 @@
 //!
 //! A field that no formula of the condition mentions can be anything, and is not shown.
 
+mod given;
 mod numbered;
 mod read;
 mod replay;
@@ -26,6 +27,7 @@ use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::prove::limits;
 use crate::term::{Role, Sort, Term, Wording};
+use given::Given;
 use heardof_core::ir::Algorithm;
 use read::Reader;
 use std::collections::BTreeSet;
@@ -86,9 +88,13 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
     let of_fields: BTreeSet<String> = algorithm.fields.iter().flat_map(|field| Reader::symbols(field.name, &field.sort)).collect();
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
+    let given = Given::all(reader, algorithm);
+    let of_given: BTreeSet<String> = given.iter().flat_map(Given::symbols).collect();
+    out.extend(given.iter().flat_map(|given| given.constants(reader)));
     for (fun, table) in &reader.model.tables {
         let symbol = reader.terms.symbol(*fun);
         match symbol.arguments.as_slice() {
+            _ if of_given.contains(&symbol.name) => {}
             [] => {
                 let value = table.values().next().map(|value| reader.model.element(reader.terms, symbol.result, value));
                 out.extend(value.map(|value| (wording.symbol(&symbol.name), value)));
@@ -120,7 +126,7 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
         let primes: Vec<String> = (0..MOST_COPIES).map(|copy| "_".repeat(copy)).collect();
         let said = |prime: &&String| symbols.iter().any(|name| reader.symbol(&format!("{name}{prime}")).is_some());
         let copies: Vec<&String> = primes.iter().filter(said).collect();
-        shown.extend(copies.iter().flat_map(|prime| symbols.iter().map(move |name| format!("{name}{prime}"))));
+        shown.extend(copies.iter().flat_map(|prime| symbols.iter().map(move |name| Reserved::avoided(&format!("{name}{prime}")))));
         if copies.is_empty() {
             continue;
         }
@@ -137,6 +143,11 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
             let faulty = reader.is_faulty(heardof_core::Pid::new(p));
             row.push(if faulty { "–".into() } else { values.join(" → ") });
         }
+    }
+    for given in Given::all(reader, algorithm).into_iter().filter(|given| given.processes == 1) {
+        shown.extend(given.symbols());
+        (0..).zip(&mut rows[1..]).for_each(|(p, row)| row.push(given.text(reader, &[p])));
+        rows[0].push(given.name);
     }
     let wording = Wording { primes: true, ..Wording::default() };
     for (fun, table) in &reader.model.tables {

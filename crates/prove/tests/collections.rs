@@ -1,6 +1,6 @@
 //! Sequences, maps and sets: each operation agrees with the evaluator, true claims are certified, and false ones are refuted and replayed.
 
-use super::translation::read_source;
+use super::translation::{read, read_source};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
@@ -64,6 +64,7 @@ const MAPS: &[(&str, &str)] = &[
     ),
     ("Map<Pid, usize>", "if let Some(m) = mailbox.pick(|m| m.get(&p.q).is_some()) { p.a = m.clone(); }"),
     ("Map<Pid, usize>", "if let Some(m) = mailbox.min_by_key(|m| m.len()) { p.a = m.clone(); }"),
+    ("Map<Pid, u64>", "p.v = p.a.values().first().map_or(0, |v| *v);"),
     ("Map<Pid, usize>", "p.k = mailbox.count(|m| *m == p.a); p.q = p.a.max_key().map_or(p.q, |q| *q);"),
     ("Map<Phase, Entry>", "p.a.insert(ctx.phase(), Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { None } });"),
     ("Map<(Pid, bool), Set<Pid>>", "p.a.insert((p.q, p.flag), mailbox.senders());"),
@@ -141,6 +142,15 @@ fn operations_of_sequences_agree_with_the_evaluator() {
     agree_with_the_evaluator(SEQUENCES);
 }
 
+#[test]
+fn collections_that_processes_are_given_agree_with_the_evaluator() {
+    let algorithm = read("testdata/translation/given_collections.rs");
+    let lowering = lower_within(&algorithm, Duration::MAX);
+    assert_eq!(lowering.problem.uncovered, Vec::<String>::new());
+    let report = cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(24).exact());
+    assert_eq!(report.unwrap_or_else(|found| panic!("{found}")).not_compared().next(), None);
+}
+
 /// The type of the fields, the body of `update`, a claim that is true, and a similar one that is false.
 type Claims = [(&'static str, &'static str, &'static str, &'static str)];
 
@@ -154,7 +164,7 @@ const OF_MAPS: &Claims = &[
         "new.a.keys().all(|q| s.exists(|j| before[j].b.get(q) == new.a.get(q)))",
         "new.a.is_empty() || s.exists(|j| before[j].b == new.a)",
     ),
-    ("Set<(Pid, bool)>", "p.a.insert((p.q, p.flag));", "new.a.any(|x| x.0 == old.q)", "new.a.any(|x| x.1)"),
+    ("Set<(Pid, bool)>", "p.a.insert((p.q, p.flag));", "new.a.contains(&(old.q, old.flag))", "new.a.any(|x| x.1)"),
     ("Set<Phase>", "p.a.insert(ctx.phase());", "new.a.contains(&before.phase())", "new.a.all(|t| *t <= before.phase())"),
     ("(usize, Pid)", "p.a = p.a.max(p.b);", "old.a <= new.a && (old.a <= old.b) == (new.a == old.b)", "old.a.1 <= new.a.1"),
     ("Set<usize>", "if let Some(k) = ctx.request() { p.a.insert(*k); }", "old.a.is_subset(&new.a)", "new.a.is_subset(&old.a)"),
@@ -230,6 +240,25 @@ fn claims_about_sequences_get_their_verdicts() {
 }
 
 #[test]
+fn a_counterexample_shows_what_processes_are_given_as_values() {
+    if let Err(error) = locate(&Choice::Z3) {
+        return not_tested(error);
+    }
+    let algorithm = read("testdata/translation/given_collections.rs");
+    let mut problem = lower(&algorithm);
+    problem.conditions.retain(|condition| condition.name == "inductive/Exchange/extends.1");
+    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
+    let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
+    let (condition, Verdict::Refuted(model)) = (&problem.conditions[0], &proofs[0].verdict) else { panic!("{:?}", proofs[0].verdict) };
+    let shown = explain(&problem, &algorithm, condition, model);
+    assert_eq!(shown.table[0][..7], ["process", "log", "votes", "seen", "index_of", "input", "request"]);
+    for name in ["allowed", "Exchange_forged(p"] {
+        assert!(shown.constants.iter().any(|(of, value)| of.starts_with(name) && value.contains('[')), "{:?}", shown.constants);
+    }
+    assert_eq!(replay(&problem, &Interpreted::new(algorithm), condition, model), Replay::Same);
+}
+
+#[test]
 fn an_index_out_of_range_is_an_obligation() {
     for (update, obligation) in [("p.v = p.a[p.k];", "index"), ("p.a[0] = 1;", "index"), ("p.a = p.b[1..].to_vec();", "slice")] {
         let problem = lower(&algorithm("Vec<u64>", update, "true"));
@@ -252,4 +281,35 @@ fn only_what_reads_a_collection_without_formulas_is_not_covered() {
         assert_eq!(uncovered.is_empty(), reason.is_none(), "{update}: {uncovered:?}");
         assert!(uncovered.iter().all(|gap| gap.contains(reason.unwrap_or_default()) && !gap.starts_with("everything")), "{uncovered:?}");
     }
+}
+
+#[test]
+fn a_predicate_that_reads_heard_of_sets_through_an_axiom_must_survive_halting() {
+    let problem = lower(&read_source(
+        "use heardof::prelude::*;
+        #[derive(State)]
+        pub struct P { pub done: bool }
+        #[process]
+        impl Process for P {
+            type Input = ();
+            type Rounds = (R,);
+            fn init(_: (), _ctx: &Context) -> Self { Self { done: false } }
+            fn halted(&self) -> bool { self.done }
+        }
+        pub struct R;
+        #[round]
+        impl Round<P> for R {
+            type Message = ();
+            fn send(_p: &P, _ctx: &Context) -> Outbox<()> { broadcast(()) }
+            fn update(p: &mut P, mailbox: &Mailbox<()>, _ctx: &Context) { p.done = mailbox.len() > 1; }
+        }
+        #[spec]
+        impl P {
+            #[liveness]
+            fn good(ho: &HeardOf<Self>) -> bool { ho.forall(|p| ho.of(p).len() / 2 > 0) }
+            #[termination]
+            fn done(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }
+        }",
+    ));
+    assert!(problem.conditions.iter().any(|condition| condition.name.starts_with("liveness/halted/R/good")));
 }

@@ -324,7 +324,7 @@ impl<'a> Assembly<'a> {
         let state = self.world.state(0)?;
         let mut equations = vec![];
         let fits = state.equations(&mut self.world.terms, &[i], &first, &mut equations);
-        fits.map_err(|what| Trouble { at: Pos::default(), what })?;
+        fits.map_err(|what| Trouble { at: self.algorithm.init.body.as_ref().map(|body| body.at).unwrap_or_default(), what })?;
         let terms = &mut self.world.terms;
         let parts: Vec<Term> = equations.iter().map(|equation| equation.formula(terms)).collect();
         let body = terms.and(parts);

@@ -17,9 +17,10 @@ use crate::condition::ConditionKind;
 use crate::injected_bug::{Bug, injected};
 use crate::requirement::Subject;
 use crate::term::linear::linear;
-use crate::term::{Fun, Sort, Term, TermNode, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
+use std::collections::BTreeSet;
 
 /// When a predicate has its best chance.
 enum Best {
@@ -83,10 +84,24 @@ impl Assembly<'_> {
         let terms = &self.world.terms;
         let tosses = mentions(terms, goal, &|t| applies(terms, t, chance.coin));
         Ok(match (heard.is_in(terms, goal), tosses) {
+            // What is chosen from a heard-of set, or computed from its size, depends on it through an axiom.
+            (false, _) if self.has_axiom_about(goal, &heard) => Best::AllHeard(goal),
             (false, _) => Best::Unrelated,
             (true, false) if hearing_helps(terms, goal, &heard, true) => Best::AllHeard(goal),
             _ => Best::Unclear,
         })
+    }
+
+    /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of heard-of sets.
+    fn has_axiom_about(&self, formula: Term, heard: &Heard) -> bool {
+        let (terms, mut found, mut pending) = (&self.world.terms, BTreeSet::new(), vec![formula]);
+        while !pending.is_empty() {
+            let symbols = terms.occurring(&pending);
+            let facts =
+                self.world.facts.iter().filter(|fact| symbols.contains(&fact.about) && terms.symbol(fact.about).role == Role::Aggregate);
+            pending = facts.map(|fact| fact.formula).filter(|axiom| found.insert(*axiom)).collect();
+        }
+        found.into_iter().any(|axiom| heard.is_in(terms, axiom))
     }
 
     /// `terminations` do not hold, some process has halted and none forwards outputs, and every process hears as many as possible.

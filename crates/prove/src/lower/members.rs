@@ -15,7 +15,7 @@ use super::symbols::{Declared, Symbols, element_sort};
 use super::value::{Map, Members, Value, at_most, keys};
 use super::world::{Fact, Lowered};
 use crate::origin::Origin;
-use crate::term::{Role, Sort, Term, Var};
+use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
 use heardof_core::ir::sorts::Ty;
@@ -42,6 +42,23 @@ pub(super) struct Chosen {
     pub(super) some: Term,
     /// The chosen valuation, for [`Value::substituted`].
     pub(super) binding: Vec<(Var, Term)>,
+}
+
+/// The valuations from which the elements of an image come.
+struct Preimage {
+    variables: Vec<Var>,
+    guard: Term,
+    /// The element, in terms of the variables.
+    image: Vec<(Var, Term)>,
+}
+
+/// Reads `∃q. g(q) ∧ e = t(q)` as the image of g under t. The engine finds instances for q more easily than for e.
+fn preimage(terms: &mut Terms, variables: &[Var], guard: Term) -> Option<Preimage> {
+    let TermNode::Exists(inner, body) = terms.node(guard).clone() else { return None };
+    let (sources, renaming) = fresh(terms, &inner);
+    let body = substitute(terms, body, &renaming);
+    let (rest, image) = defined(terms, variables, body);
+    (rest.is_empty() && !image.is_empty()).then(|| Preimage { variables: sources, guard: substitute(terms, body, &image), image })
 }
 
 impl Eval<'_, '_> {
@@ -138,6 +155,12 @@ impl Eval<'_, '_> {
     /// As [`Eval::choose`], with a formula that is equivalent to there being a candidate.
     pub(super) fn choose_given(&mut self, at: Pos, name: &str, candidates: Candidates<'_>, some: Term) -> Lowered<Vec<(Var, Term)>> {
         let Candidates { variables, guard, rank } = candidates;
+        if let Some(Preimage { variables: sources, guard, image }) = preimage(self.terms(), variables, guard) {
+            let rank = rank.map(|(rank, side)| (rank.substituted(self.terms(), &image), side));
+            let candidates = Candidates { variables: &sources, guard, rank: rank.as_ref().map(|(rank, side)| (rank, *side)) };
+            let chosen = self.choose_given(at, name, candidates, some)?;
+            return Ok(image.into_iter().map(|(variable, t)| (variable, substitute(self.terms(), t, &chosen))).collect());
+        }
         let around = self.around(candidates);
         let terms = &mut self.world.terms;
         let sorts: Vec<Sort> = around.iter().map(|variable| terms.variable_sort(*variable)).collect();

@@ -33,6 +33,11 @@ impl Reserved {
         }
     }
 
+    /// The name of the symbol of a field that is called `name`.
+    pub(crate) fn avoided(name: &str) -> String {
+        if Reserved::all().any(|reserved| reserved.name() == name) { format!("{name}_field") } else { name.into() }
+    }
+
     pub(super) fn symbol(self, terms: &mut Terms) -> Fun {
         let (from, to) = match self {
             Reserved::Index => (Sort::Process, Sort::Int),

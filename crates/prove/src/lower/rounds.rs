@@ -58,7 +58,7 @@ pub(super) fn relation<'a>(world: &mut World<'a>, round: &'a Round, step: usize)
     let Some(new) = parameters.into_iter().next() else { return super::eval::trouble(Default::default(), "`update` has no parameters") };
 
     let terms = &mut world.terms;
-    let at = |what| super::world::Trouble { at: Default::default(), what };
+    let at = |what| super::world::Trouble { at: round.update.body.as_ref().map(|body| body.at).unwrap_or_default(), what };
     let (mut values, mut kept) = (vec![], vec![]);
     after.equations(terms, &[i], &new, &mut values).map_err(at)?;
     after.equations(terms, &[i], &state, &mut kept).map_err(at)?;

@@ -131,8 +131,7 @@ impl Length {
 
 impl Declared<'_> {
     fn symbol(self, terms: &mut Terms, name: &str, sort: Sort) -> Fun {
-        let is_reserved = Reserved::all().any(|reserved| reserved.name() == name);
-        terms.declare(&if is_reserved { format!("{name}_field") } else { name.into() }, self.arguments, sort, self.role)
+        terms.declare(&Reserved::avoided(name), self.arguments, sort, self.role)
     }
 }
 

@@ -4,7 +4,7 @@
 //! [`Datum::parse`](heardof_core::Datum::parse) reads what is written here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
-use crate::lower::record::{field_name, key_parts};
+use crate::lower::record::{Reserved, field_name, key_parts};
 use crate::term::{Fun, Terms};
 use heardof_core::{Pid, Sort};
 
@@ -21,11 +21,11 @@ pub(super) struct Reader<'a> {
 impl Reader<'_> {
     /// The symbol of this name, if the model says something of it.
     pub(super) fn symbol(&self, name: &str) -> Option<Fun> {
-        self.terms.find(name).filter(|fun| self.model.tables.contains_key(fun))
+        self.terms.find(&Reserved::avoided(name)).filter(|fun| self.model.tables.contains_key(fun))
     }
     /// What the model says of a symbol; none where no formula mentions it.
     pub(super) fn element(&self, name: &str, at: &[Element]) -> Option<&Element> {
-        let fun = self.terms.find(name).filter(|fun| self.terms.symbol(*fun).arguments.len() == at.len())?;
+        let fun = self.symbol(name).filter(|fun| self.terms.symbol(*fun).arguments.len() == at.len())?;
         self.model.apply(fun, at)
     }
 
@@ -39,6 +39,12 @@ impl Reader<'_> {
     /// Whether a process does not follow the text.
     pub(super) fn is_faulty(&self, p: Pid) -> bool {
         self.element("faulty", &[Element::Member(p.index() as u32)]) == Some(&Element::Bool(true))
+    }
+
+    /// Whether `to` receives from `from` something that may never have been sent.
+    pub(super) fn is_forged(&self, from: u32, to: u32) -> bool {
+        let is_altered = self.element("altered", &[Element::Member(from), Element::Member(to)]) == Some(&Element::Bool(true));
+        is_altered || self.is_faulty(Pid::new(from as usize))
     }
 
     /// The symbols that a thing of a sort consists of, without primes.

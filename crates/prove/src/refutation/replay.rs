@@ -6,6 +6,7 @@
 use super::numbered::numbered;
 use super::read::{Reader, has_symbols};
 use crate::condition::{Condition, Problem};
+use crate::finite::evaluate::holds;
 use crate::finite::{Element, Model};
 use crate::limit;
 use crate::lower::requests;
@@ -55,8 +56,18 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
         Err(error) => return Replay::Not(error.to_string()),
     };
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
-    let replayed = limit::within(limits(timeout, Duration::ZERO), || Step { reader, machine, k, has_requests }.replay());
+    let replayed = limit::within(limits(timeout, Duration::ZERO), || match (Step { reader, machine, k, has_requests }).replay() {
+        Ok(Replay::Different(_)) if names_no_process(problem, model, round) => Err("the id in `Pid::new` is out of range".into()),
+        replayed => replayed,
+    });
     replayed.unwrap_or_else(|exceeded| Err(exceeded.to_string())).unwrap_or_else(Replay::Not)
+}
+
+/// Whether some `Pid::new` of the round may get a number that no process has. The formulas then continue with any process.
+fn names_no_process(problem: &Problem, model: &Model, round: &str) -> bool {
+    let prefix = format!("defined/{round}/");
+    let mut obligations = problem.conditions.iter().filter(|c| c.name.starts_with(&prefix) && c.name.contains(":pid@"));
+    obligations.any(|obligation| holds(&problem.terms, model, obligation.goal) != Ok(true))
 }
 
 struct Step<'a> {
@@ -99,7 +110,7 @@ impl Step<'_> {
             }
             let mut messages = vec![];
             for q in Pid::all(n).filter(|q| self.hears(p, *q)) {
-                if self.is_forged(q, p) {
+                if self.reader.is_forged(q.index() as u32, p.index() as u32) {
                     messages.push((q, self.forged(q, p)?));
                     continue;
                 }
@@ -160,10 +171,6 @@ impl Step<'_> {
     }
     fn hears(&self, p: Pid, q: Pid) -> bool {
         matches!(self.reader.element("HO", &[at(p)]), Some(Element::Set(set)) if set.contains(&at(q)))
-    }
-    /// Whether `p` receives from `q` something that may never have been sent.
-    fn is_forged(&self, q: Pid, p: Pid) -> bool {
-        self.reader.is_faulty(q) || self.reader.element("altered", &[at(q), at(p)]) == Some(&Element::Bool(true))
     }
     fn forged(&self, q: Pid, p: Pid) -> Result<Datum, String> {
         let round = &self.machine.algorithm().rounds[self.k];
