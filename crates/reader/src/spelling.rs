@@ -165,6 +165,14 @@ fn constructor(world: &World<'_>, module: usize, mentions: &Mentions, path: &Pat
             Some(Found::Item(id)) if matches!(world.entry(id).content, Content::Type(_)) && name_of(world, id) == *of => true,
             Some(Found::Variant(id, _)) if matches!(meaning, Constructor::Struct(_)) => return imported_variant(world, module, path, id),
             None => return missing(world, module, path, of),
+            Some(Found::Standard(_) | Found::Foreign) => {
+                let help = match of.as_str() {
+                    "Ordering" => "compare with `<` and `==`",
+                    "Reverse" => "exchange `max_by_key` and `min_by_key`, call `reverse()` after sorting, or subtract the key from a bound",
+                    _ => "declare a type of your own with `#[derive(Data)]`",
+                };
+                return world.report(module, path, format!("`{of}` of another crate is outside the subset"), help);
+            }
             Some(_) => false,
         },
         _ => false,

@@ -4,11 +4,13 @@
 //! is `v.get(k)`, and `e` stands for `v[k]`.
 
 use super::expr::strip;
-use super::place::{Used, called};
+use super::place::{Used, called, is_entry};
 use super::scope::{Borrowed, Shape};
 use super::text::{Step, method};
+use super::types::has_name;
 use super::{HOLE, Item, Lower, Variable};
 use crate::sexp::list;
+use quote::ToTokens;
 use syn::visit::{self, Visit};
 use syn::{Expr, Pat, PatIdent};
 
@@ -17,6 +19,11 @@ impl Lower<'_> {
     pub(super) fn subject(&mut self, e: &Expr, patterns: &[&Pat], steps: &mut Vec<Step>) -> (String, Shape) {
         match strip(e) {
             e if self.is_unknown(e) => (self.value(e), Shape::Reference(Borrowed { place: None, kind: Variable::Unknown })),
+            e if is_entry(e) && patterns.iter().any(|pattern| has_name(pattern.to_token_stream(), &["Vacant", "Occupied"])) => {
+                let help = "match on `get_mut(&key)`, and call `insert` in the arm `None`";
+                let unknown = Shape::Reference(Borrowed { place: None, kind: Variable::Unknown });
+                (self.refuse(e, "matching on an entry of a map is outside the subset", help), unknown)
+            }
             e if self.holds_mutable_reference(e) => self.with_references(e, steps),
             e if patterns.iter().any(|pattern| has_ref_mut(pattern)) => {
                 let place = self.place(e, Used::Repeatedly, steps);

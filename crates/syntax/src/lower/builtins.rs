@@ -43,6 +43,7 @@ pub const FOREIGN: &[(&str, &str)] = &[
     ("as_str", "strings are outside the subset: use a number or an enum"),
     ("into", "write the value in the expected type; convert a number with `as`"),
     ("try_into", "compare the number with the bounds, and convert it with `as`"),
+    ("clone_from", "write `a = b.clone()`"),
     ("sort_by", "write `sort_by_key(|x| ..)`, and `reverse()` for a descending order"),
     ("sort_unstable_by", "write `sort_by_key(|x| ..)`, and `reverse()` for a descending order"),
     ("sort_unstable_by_key", "write `sort_by_key(|x| ..)`"),

@@ -100,7 +100,10 @@ pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words
     }
     // The user's methods take no closures, and may have the other names.
     let converts = matches!(name, "to_string" | "as_str" | "into" | "try_into");
-    let foreign = builtins::FOREIGN.iter().find(|(foreign, _)| *foreign == name).filter(|_| takes_closure || arguments == 0 && converts);
+    let foreign = builtins::FOREIGN
+        .iter()
+        .find(|(foreign, _)| *foreign == name)
+        .filter(|_| takes_closure || arguments == 0 && converts || name == "clone_from");
     if let Some((_, help)) = foreign {
         return Some(outside(&format!("`{name}` is"), help));
     }
@@ -139,6 +142,9 @@ fn function_value() -> Words {
 pub fn callee(name: &Name) -> Words {
     match name {
         Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => composition(),
+        Name::Associated(owner, _) if matches!(owner.as_str(), "HashMap" | "HashSet" | "VecDeque") => {
+            outside(&format!("`{owner}` is"), "write `BTreeMap`, `BTreeSet` or `Vec`")
+        }
         Name::Associated(owner, function) => outside(
             &format!("the associated function `{owner}::{function}` is"),
             &format!("build a collection with `new()`, `vec![..]` or `collect()`; call a method as `a.{function}(b)`"),

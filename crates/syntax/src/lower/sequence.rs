@@ -43,7 +43,11 @@ impl Lower<'_> {
 
     pub(super) fn range(&mut self, e: &ExprRange) -> String {
         let (Some(start), Some(end)) = (&e.start, &e.end) else {
-            return self.refuse(e, "a range without both bounds is outside the subset here", "write both, `a..b`, or compare with `<=`");
+            return self.refuse(
+                e,
+                "a range without both bounds is outside the subset here",
+                "write both, `a..b`, or compare with `<=`; for `range`, write `iter().filter(..)`",
+            );
         };
         let name = if matches!(e.limits, RangeLimits::Closed(_)) { "$range-inclusive" } else { "$range" };
         call(e.limits.span(), name, &[&self.value(start), &self.value(end)])

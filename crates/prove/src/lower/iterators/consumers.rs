@@ -51,10 +51,11 @@ impl<'a> Eval<'_, 'a> {
             ConsumerOp::MinByKey => self.best(e, op, stream, Some(&args[1]), Side::Smallest),
             ConsumerOp::Sum => {
                 let zero = Value::Scalar(self.integer_literal(e, 0)?);
-                self.fold(e, stream, zero, &mut |eval, total, item| {
+                let total = self.fold(e, stream, zero, &mut |eval, total, item| {
                     let (total, item) = (eval.as_scalar(at, total)?, eval.as_scalar(at, item)?);
                     eval.added(e, total, item).map(Value::Scalar)
-                })
+                });
+                total.or_else(|_| trouble(at, "a sum of values is unsupported; count the items, or keep the total in a field"))
             }
             ConsumerOp::Fold => {
                 let (start, step) = (self.eval(&args[1])?, closure(&args[2])?);
