@@ -100,21 +100,6 @@ impl<V: Value + Ord> KSetCollect<V> {
             })
         })
     }
-    /// The proposals that `i` does not know.
-    pub fn missed(s: &System<Self>, i: Pid) -> Set<V> {
-        s.image(|q| if s[i].known.contains_key(&q) { None } else { Some(s.initially(q).x.clone()) })
-    }
-    /// Each process that `i` does not know has one proposal.
-    #[lemma]
-    pub fn one_value_each(old: &System<Self>, _new: &System<Self>) -> bool {
-        old.forall(|i| Self::missed(old, i).len() <= old.count(|q| !old[i].known.contains_key(&q)))
-    }
-    /// Who has the greatest decision has missed all other decisions.
-    #[lemma]
-    pub fn one_value_more(old: &System<Self>, _new: &System<Self>) -> bool {
-        let decisions = old.image(|i| old[i].decision.clone());
-        decisions.last().is_none_or(|d| old.forall(|i| !old[i].decision.is(d) || decisions.len() <= Self::missed(old, i).len() + 1))
-    }
     /// Everybody hears everybody.
     #[liveness]
     pub fn complete(ho: &HeardOf<Self>) -> bool {
