@@ -11,6 +11,7 @@ use heardof_check::limits::Cause;
 use heardof_check::run::search::Origin;
 use heardof_check::scope::{Scope, describe};
 use heardof_check::{Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search};
+use heardof_core::Sort;
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
@@ -96,6 +97,8 @@ fn about(name: &str) -> String {
 const ENOUGH: (u64, u64) = (100_000, 5_000);
 /// Successors before a size is given up: the one after a small one may be enormous.
 const MOST: u64 = 1_000_000;
+/// The same where the state has collections, whose successors cost several times as much.
+const MOST_WITH_COLLECTIONS: u64 = 50_000;
 /// States of one first configuration before a size is given up.
 const MOST_STATES: u64 = 200_000;
 /// The most processes.
@@ -106,8 +109,10 @@ const SEARCH_BUDGET: Duration = Duration::from_millis(500);
 /// Runs with more and more processes, then with more phases.
 fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Interrupt) -> Runs {
     let (mut runs, monitor) = (Runs::default(), Monitor::default().interrupted_by(interrupt));
+    let has_collections = has_collections(machine);
+    let most = if has_collections { MOST_WITH_COLLECTIONS } else { MOST };
     for n in 1..=MOST_PROCESSES {
-        let options = Options { n: Some(n..=n), liveness, limit_states: MOST_STATES, limit_asked: Some(MOST), ..Options::default() };
+        let options = Options { n: Some(n..=n), liveness, limit_states: MOST_STATES, limit_asked: Some(most), ..Options::default() };
         let (report, incomplete, scope) = match assess(machine, &options, monitor) {
             Ok(assessment) => (assessment.report, assessment.incomplete, assessment.scope),
             // With so few processes the specification demands nothing.
@@ -126,7 +131,8 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
         runs.upto = n;
         runs.scope.extend(scope);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
-        if generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
+        let is_known_wrong = has_collections && runs.find(|kind, _| kind == "property").is_some();
+        if is_known_wrong || generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
         }
     }
@@ -150,6 +156,12 @@ fn runs(machine: &dyn Machine, largest: usize, liveness: bool, interrupt: &Inter
         }
     }
     runs
+}
+
+/// Whether the state has a sequence, a map or a set of records.
+fn has_collections(machine: &dyn Machine) -> bool {
+    let is_record = |element: &Sort| matches!(element, Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..));
+    machine.algorithm().state.any(&|sort| matches!(sort, Sort::Map(..)) || matches!(sort, Sort::Set(element) if is_record(element)))
 }
 
 impl Runs {
@@ -219,7 +231,11 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
         return "a process waits for ever in this good round: make `ready` wait for less, or promise more in the `#[liveness]` predicate"
             .into();
     }
-    let stronger = stronger(explanation);
+    let mut stronger = stronger(explanation);
+    if has_collections(&*entry.machine) && runs.is_some_and(|runs| runs.scope.iter().any(|scope| scope.phases.is_some())) {
+        let end = if stronger.ends_with('?') { "" } else { "." };
+        stronger = format!("{stronger}{end} The algorithm may also be wrong in a longer run: try `check` with `-n 3` and more `--phases`");
+    }
     if condition.kind == ConditionKind::Liveness && condition.name.starts_with("liveness/consecutive/") {
         return format!(
             "two good phases in a row do not reach `{about}` from this state: if it takes more, state one `#[progress]` stage for each; \
