@@ -100,23 +100,64 @@ impl<V: Value + Ord> KSetCollect<V> {
             })
         })
     }
+    /// Agreement is part of the induction, where the lemmas are available.
+    #[invariant]
+    pub fn few(s: &System<Self>) -> bool {
+        s.image(|i| s[i].decision.clone()).len() <= s.parameters().k
+    }
+    /// A decision is a proposal.
+    #[lemma]
+    pub fn proposed(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].decision.as_ref().is_none_or(|d| old.exists(|q| *d == old.initially(q).x)))
+    }
+    /// All decisions but the greatest are proposals below it.
+    #[lemma]
+    pub fn one_value_more(old: &System<Self>, new: &System<Self>) -> bool {
+        let decisions = new.image(|i| new[i].decision.clone());
+        decisions.last().is_none_or(|d| {
+            decisions.len() <= old.image(|q| if old.initially(q).x < *d { Some(old.initially(q).x.clone()) } else { None }).len() + 1
+        })
+    }
+    /// A process has missed every proposal below its decision.
+    #[lemma]
+    pub fn smaller_missed(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall_pairs(|i, q| {
+            new[i].decision.as_ref().is_none_or(|d| old[i].settled && implies(old.initially(q).x < *d, !old[i].known.contains_key(&q)))
+        })
+    }
+    /// So fewer than k processes proposed less than a decision.
+    #[lemma]
+    pub fn few_below(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].decision.as_ref().is_none_or(|d| old.count(|q| old.initially(q).x < *d) < old.parameters().k))
+    }
+    /// If there is a greatest decision, there are at most k.
+    #[lemma]
+    pub fn at_most_k(old: &System<Self>, new: &System<Self>) -> bool {
+        let decisions = new.image(|i| new[i].decision.clone());
+        decisions.last().is_none_or(|_| decisions.len() <= old.parameters().k)
+    }
     /// Everybody hears everybody.
     #[liveness]
     pub fn complete(ho: &HeardOf<Self>) -> bool {
         ho.min_len() == ho.n()
     }
-    /// Somebody has settled, or all know the same.
+    /// Somebody has settled, or all know every proposal.
     #[progress(stage = 1)]
     pub fn same_or_settled(s: &System<Self>) -> bool {
-        s.exists(|i| s[i].settled) || s.forall_pairs(|i, j| s[i].known == s[j].known)
+        s.exists(|i| s[i].settled) || s.forall_pairs(|i, q| s[i].known.contains_key(&q))
+    }
+    /// Somebody has settled.
+    #[progress(stage = 2)]
+    pub fn one_settled(s: &System<Self>) -> bool {
+        s.exists(|i| s[i].settled)
     }
     /// All have settled.
-    #[progress(stage = 2)]
+    #[progress(stage = 3)]
     pub fn all_settled(s: &System<Self>) -> bool {
         s.forall(|i| s[i].settled)
     }
     /// Everybody has decided.
-    #[progress(stage = 3)]
+    #[progress(stage = 4)]
     pub fn all_decided(s: &System<Self>) -> bool {
         s.forall(|i| s[i].decision.is_some())
     }
