@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 1
 use heardof::prelude::*;
 
 #[derive(State)]

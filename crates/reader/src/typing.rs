@@ -1,5 +1,6 @@
 //! What rustc would say of types: heads that do not fit their trait, and bodies that do not fit their heads.
 
+use crate::attributes::meant;
 use crate::diagnostic::Diagnostic;
 use crate::heads::{Head, Passing, named, speaks};
 use crate::helpers::{self, helper};
@@ -17,6 +18,7 @@ use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Pos, Speaks};
 use heardof_syntax::items::{Helper, bounds};
 use heardof_syntax::lower::Lowered;
+use heardof_syntax::lower::builtins::{METHODS, method};
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
@@ -281,6 +283,8 @@ fn unmarked(world: &World<'_>, message: &str) -> Option<String> {
     helpers::unmarked(world, method).into_iter().any(|ty| name_of(world, ty) == of).then(|| format!("write `#[pure]` above `impl {of}`"))
 }
 
+const OTHER_MEMBER: &str = "use a field or method that the type has, or declare another type";
+
 /// What to do about types that do not fit.
 fn way_out(message: &str) -> String {
     let types: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
@@ -292,6 +296,9 @@ fn way_out(message: &str) -> String {
             _ if *b == "()" || *a == "()" => "write the value as the last expression, without `;`, in every branch".into(),
             _ => format!("make both sides `{a}`, or both `{b}`"),
         },
-        _ => "use a field or method that the type has, or declare another type".into(),
+        [.., name] if message.contains(" no `") && method(name).is_none() => {
+            meant(name, &METHODS.iter().map(|(known, _)| *known).collect::<Vec<_>>(), OTHER_MEMBER)
+        }
+        _ => OTHER_MEMBER.into(),
     }
 }
