@@ -84,6 +84,7 @@ const MAPS: &[(&str, &str)] = &[
     ("Set<Op>", "p.a.insert(if p.flag { Op::Nop } else { Op::Put(p.v, p.k == 0) }); p.flag = p.b.contains(&Op::Nop);"),
     ("Set<Entry>", "p.a.insert(Entry { term: ctx.phase(), value: if p.flag { Some(p.v) } else { None } });"),
     ("(usize, Pid)", "p.a = mailbox.max().map_or(p.a, |m| *m); p.flag = p.b < (p.k, ctx.id()); p.k = p.q.index();"),
+    ("Pid", "p.a = ctx.coordinator(); p.b = p.b.successor(ctx.n()); p.flag = p.a < p.b;"),
     ("Set<Pid>", "p.q = p.a.first().map_or(p.q, |q| *q); p.flag = 2 * mailbox.senders().intersection(&p.a).len() > p.a.len();"),
 ];
 
@@ -169,6 +170,13 @@ const OF_MAPS: &Claims = &[
     ("(usize, Pid)", "p.a = p.a.max(p.b);", "old.a <= new.a && (old.a <= old.b) == (new.a == old.b)", "old.a.1 <= new.a.1"),
     ("Set<usize>", "if let Some(k) = ctx.request() { p.a.insert(*k); }", "old.a.is_subset(&new.a)", "new.a.is_subset(&old.a)"),
     ("Map<usize, u64>", "p.a.insert(ctx.phase().number(), p.v);", "new.a.get(&before.phase().number()).is_some()", "new.a.len() == 1"),
+    (
+        "Pid",
+        "p.a = ctx.coordinator();",
+        "before.phase().number() >= s.n() || new.a.index() == before.phase().number()",
+        "new.a.index() == before.phase().number()",
+    ),
+    ("Pid", "p.a = p.b.successor(ctx.n());", "new.a > old.b || (new.a.index() == 0 && old.b.index() + 1 == s.n())", "new.a > old.b"),
 ];
 
 const OF_SEQUENCES: &Claims = &[

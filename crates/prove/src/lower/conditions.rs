@@ -271,6 +271,7 @@ impl<'a> Assembly<'a> {
         for step in 0..self.world.steps() {
             self.halting(step)?;
         }
+        self.world.define_rotations();
         self.world.define_reserved();
         loop {
             let before = condition.hypotheses.len();

@@ -5,7 +5,7 @@
 //! int_from_time:  ∀k. int_from_time(k) = k       and so for every two sorts of numbers
 //! ```
 //!
-//! Processes are ordered as their indices are. Nothing relates an index to a rotation, which stays an arbitrary function.
+//! Processes are ordered as their indices are. `rotations` relates indices to the default coordinator and to `successor`.
 
 use crate::term::{Fun, Role, Sort, Term, Terms};
 

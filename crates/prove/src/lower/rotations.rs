@@ -1,18 +1,23 @@
 //! The operations of `Phase` and `Pid`, and the coordinator.
 //!
-//! Rotations do not use the indices of processes (`reserved`). A rotation is an arbitrary function of its arguments, and a coordinator that depends on the
-//! numbering is an arbitrary function of the phase.
+//! A rotation is an arbitrary function of its arguments, and a coordinator that depends on the numbering is an arbitrary function of the
+//! phase. Only if formulas use the indices of processes (`reserved`), two of these functions have a law:
+//!
+//! ```text
+//! the default coordinator:  ∀k. 0 ≤ k < n ⇒ index_of(coord(k)) = k ∧ |{p | index_of(p) ≤ k}| = k + 1
+//! `successor(n)`:           ∀p. index_of(successor(p)) = if index_of(p) + 1 < n then index_of(p) + 1 else 0
+//! ```
 
 use super::eval::{Eval, Obligation, trouble};
 use super::members::Candidates;
-use super::reserved::index;
+use super::reserved::{Reserved, index};
 use super::sources::Source;
 use super::substitute::converted;
 use super::value::Value;
-use super::world::{Fact, Helper, Lowered, Place, Rotation};
+use super::world::{Fact, Helper, Lowered, Place, Rotation, World};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::term::{Fun, Role, Sort, Term, TermNode};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::Pos;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, PhaseOp, PidOp};
 
@@ -171,4 +176,54 @@ impl<'a> Eval<'_, 'a> {
         self.world.sources.note(Source::Coordinator, &[], &self.obligations);
         Ok(self.obligations)
     }
+}
+
+impl World<'_> {
+    /// Adds the laws of the rotations that terms have needed so far, if they have needed indices too.
+    pub(super) fn define_rotations(&mut self) {
+        if self.terms.find(&Reserved::Index.name()).is_none() {
+            return;
+        }
+        let rotating = self.coordinator.filter(|_| self.algorithm.coordinator.is_none());
+        let successor = self.rotations.get(&Helper::Rotation { rotation: Rotation::Successor, has_ring: false }).copied();
+        self.define_rotation(rotating, first_turn);
+        self.define_rotation(successor, next_index);
+    }
+    fn define_rotation(&mut self, rotation: Option<Fun>, law: fn(&mut Terms, Fun) -> Term) {
+        let Some(about) = rotation.filter(|about| self.facts.iter().all(|fact| fact.about != *about)) else { return };
+        let formula = law(&mut self.terms, about);
+        self.facts.push(Fact { about, label: Origin::Axiom(&self.terms.symbol(about).name).to_string(), formula });
+    }
+}
+
+/// Each of the first n phases is coordinated by the process with its number, so k + 1 processes have had a turn after phase k.
+fn first_turn(terms: &mut Terms, coordinator: Fun) -> Term {
+    let variable = terms.variable("k", Sort::Time);
+    let (k, zero, n) = (terms.var(variable), terms.int(0), terms.n());
+    let process = terms.app(coordinator, &[k]);
+    let (bounds, own) = ([terms.le(zero, k), terms.lt(k, n)], index(terms, process));
+    let (early, same) = (terms.and(bounds), terms.eq(own, k));
+    let member = terms.variable("p", Sort::Process);
+    let (p, one) = (terms.var(member), terms.int(1));
+    let of_member = index(terms, p);
+    let had_turn = terms.le(of_member, k);
+    let so_far = terms.comprehension(member, had_turn);
+    let (size, turns) = (terms.card(so_far), terms.add([k, one]));
+    let counted = terms.eq(size, turns);
+    let both = terms.and([same, counted]);
+    let law = terms.implies(early, both);
+    terms.forall(&[variable], law)
+}
+
+/// The successor has the next index, and that of the last process has index 0.
+fn next_index(terms: &mut Terms, successor: Fun) -> Term {
+    let variable = terms.variable("p", Sort::Process);
+    let (p, zero, one, n) = (terms.var(variable), terms.int(0), terms.int(1), terms.n());
+    let next = terms.app(successor, &[p]);
+    let (own, of_next) = (index(terms, p), index(terms, next));
+    let above = terms.add([own, one]);
+    let exists = terms.lt(above, n);
+    let expected = terms.ite(exists, above, zero);
+    let law = terms.eq(of_next, expected);
+    terms.forall(&[variable], law)
 }
