@@ -101,6 +101,36 @@ impl<V: Value + Ord> PhaseKing<V> {
     pub fn unanimous(s: &System<Self>) -> bool {
         s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].x == s.initially(i).x)
     }
+    /// Who is firm has heard its estimate so often that all have taken it.
+    #[invariant(before(King))]
+    pub fn firm_for_all(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| !s[i].firm || s[i].x == s[j].x)
+    }
+    /// If all started with one value, all are firm.
+    #[invariant(before(King))]
+    pub fn firm_if_unanimous(s: &System<Self>) -> bool {
+        s.exists(|i| s.exists(|j| s.initially(i).x != s.initially(j).x)) || s.forall(|i| s[i].firm)
+    }
+    /// One of the first f + 1 kings follows the text.
+    #[invariant(always)]
+    pub fn a_correct_king(s: &System<Self>) -> bool {
+        s.phase().number() <= s.parameters().f || s.exists(|k| k.index() < s.phase().number())
+    }
+    /// After a king that follows the text, all hold the same.
+    #[invariant(always)]
+    pub fn same_after_correct_king(s: &System<Self>) -> bool {
+        s.forall(|k| k.index() >= s.phase().number()) || s.forall_pairs(|i, j| s[i].x == s[j].x)
+    }
+    /// After such a king, all are firm in every phase.
+    #[invariant(before(King))]
+    pub fn firm_after_correct_king(s: &System<Self>) -> bool {
+        s.forall(|k| k.index() >= s.phase().number()) || s.forall(|i| s[i].firm)
+    }
+    /// A decision comes after f + 1 phases, and is the estimate.
+    #[invariant(always)]
+    pub fn decided_late(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].decision.as_ref().is_none_or(|v| *v == s[i].x && s.phase().number() > s.parameters().f))
+    }
     /// The last phase: every run has one.
     #[liveness(rounds(King))]
     pub fn last_phase(ho: &HeardOf<Self>) -> bool {
