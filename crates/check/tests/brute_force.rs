@@ -434,7 +434,8 @@ fn a_coordinator_that_does_not_exist_matters_only_if_its_state_is_read() {
     let led = "#[property] pub fn led(s: &System<Self>) -> bool { s.forall(|i| !s[i].done || s[s.coordinator()].done) }";
     let result = |update| run(&Sketch { process, update, specs: &[led], ..BASE }.machine(), &options(1, 4, true, false));
     assert!(result("").is_ok_and(|report| report.holds()));
-    assert!(result("p.done = true;").is_err_and(|error| error.contains("there is no process p1")));
+    let violations = result("p.done = true;").expect("a panic of a property is a violation").violations;
+    assert!(violations.iter().any(|found| found.kind == "stuck" && found.explanation.contains("there is no process p1")), "{violations:?}");
 }
 
 /// The text with one invariant left out, each in turn; and whole.
