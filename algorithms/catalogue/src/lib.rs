@@ -61,16 +61,14 @@ const ALGORITHMS: &[Text] = &[
     text!("select_mean")
         .gap("the prover has no sums over a mailbox; checked for n = 2..6, of the largest with every behaviour of one process"),
     text!("bosco").reasons(reasons!("bosco")),
-    text!("phase_king").reasons(reasons!("phase_king")).gap(
-        "the prover cannot count kings to show that one of f + 1 is correct; checked for n = 1..6 with every behaviour of f processes",
-    ),
+    text!("phase_king").reasons(reasons!("phase_king")),
     text!("bracha_broadcast").reasons(reasons!("bracha_broadcast")),
     text!("pbft_normal").reasons(reasons!("pbft_normal")),
     text!("pbft_view_change"),
     text!("token_ring")
         .reasons(reasons!("token_ring"))
-        .gap("the prover does not model neighbours; checked for n = 1..4 from every state that has one token, and from all others"),
-    text!("k_set_collect").gap("the prover leaves conditions unknown; checked for n = 1..3 under all losses"),
+        .gap("the prover leaves a count of tokens unknown; checked for n = 1..4 from every state that has one token, and from all others"),
+    text!("k_set_collect"),
     text!("k_set_smallest"),
     text!("k_set_early_stopping"),
     text!("eig_byz").gap("it has no inductive invariant yet; checked for n = 1..4 with every behaviour of one process"),

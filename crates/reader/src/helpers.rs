@@ -92,7 +92,7 @@ pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
     if let Some((message, help)) = fault {
         world.report(
             module,
-            &path.segments.last().filter(|_| type_before(&path).is_some()).map_or(path.clone(), |last| last.clone().into()),
+            path.segments.last().filter(|_| type_before(&path).is_some()).map_or(path.clone(), |last| last.clone().into()),
             message,
             help,
         );

@@ -19,7 +19,7 @@ pub fn fields(state: &Datum) -> Vec<String> {
 pub fn changes(before: &Datum, after: &Datum) -> Vec<String> {
     let mut found = vec![];
     match (before, after) {
-        (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) => {
+        (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) if after.as_sequence().is_none() && after.as_btree().is_none() => {
             names.iter().zip(old.iter().zip(new.iter())).for_each(|(name, (old, new))| change(name, old, new, &mut found));
         }
         _ => change("state", before, after, &mut found),

@@ -246,7 +246,7 @@ fn what_the_search_guesses_wrong_is_not_accepted() {
         ("(not (exists ((v Int)) (= v k)))", ""),
         // 5·k is larger than all numbers that are tried.
         ("(forall ((v Int)) (< v (* 5 k)))", "is false in it"),
-        ("(exists ((v Int) (w Int)) (and (= (+ v w) 3) (= v k)))", "by trying finitely many numbers"),
+        ("(forall ((v Int)) (=> (<= k v) (not (= (* 2 v) 3))))", "by trying finitely many numbers"),
     ] {
         let script = read_one("(declare-fun S () (Set Int))(declare-fun k () Int)", formula).unwrap();
         match search(&mut solver, &script.terms, &formulas(&script), &Sizes { from: 1, to: 1 }).unwrap() {

@@ -20,6 +20,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+/// The assumptions, the manner and the seed.
+type EngineRun = (Vec<Term>, Manner, u32);
+
 /// The label of the last assumption.
 const NEGATED_GOAL: &str = "negated goal";
 
@@ -69,8 +72,8 @@ struct Formulas {
 struct History {
     /// Why they failed, without repetitions.
     reasons: Vec<String>,
-    /// The runs of the engine: the assumptions, the manner and the seed, and the largest budget with which it would fail again.
-    runs: Vec<((Vec<Term>, Manner, u32), Duration)>,
+    /// The runs of the engine, each with the largest budget with which it would fail again.
+    runs: Vec<(EngineRun, Duration)>,
     /// The pieces that suffice, by the number of processes and the seed.
     cores: BTreeMap<(u32, u32), Vec<Hypothesis>>,
     /// The universes that may still have a counterexample, by the largest number of processes: see [`finite::resume`].

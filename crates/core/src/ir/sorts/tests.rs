@@ -182,13 +182,13 @@ fn sorts_that_do_not_fit() {
         (op@2:3 && true (op@2:9 == (field p x) n)) ! 2:9 `u64` and `usize` are different types
         (if@4:1 n 1 2) ! 4:1 `usize` and `bool` are different types
         (if@4:1 true (field p x) (unit)) ! 4:1 `u64` and `()` are different types
-        (not@1:8 1) ! 1:8 `i32` and `bool` are different types
+        (not@1:8 (unit)) ! 1:8 `()` and `bool` are different types
         (field@7:2 p y) ! 7:2 `P` has no field `y`
         (field@7:2 (tuple 1 2) 2) ! 7:2 a tuple of 2 has no field `2`
         (field@7:2 n x) ! 7:2 usize has no field `x`
         (op@3:3 + (tuple@3:9 y) 1) ! 3:9 `y` is not bound
         (index@1:1 s n) ! 1:1 `usize` and `Pid` are different types
-        (index@1:1 mailbox (method id ctx)) ! 1:1 `Mailbox<(u64, Option<Phase>)>` and `System` are different types
+        (index@1:1 mailbox (method id ctx)) ! 1:1 a mailbox cannot be indexed; write `mailbox.from(q)`
         (call@5:5 third n) ! 5:5 the tools cannot read `third`; write `#[pure]` on it
         (call@5:5 half n n) ! 5:5 `half` takes 1 argument, not 2
         (call@5:5 half true) ! 5:5 `usize` and `bool` are different types
@@ -196,10 +196,10 @@ fn sorts_that_do_not_fit() {
         (method@6:1 len ctx) ! 6:1 a context has no `len`
         (method@6:1 uniform s) ! 6:1 a system has no `uniform`
         (method@6:1 initially ho (method id ctx)) ! 6:1 heard-of sets have no `initially`
-        (method@6:1 sum mailbox) ! 6:1 a mailbox has no `sum`
+        (method@6:1 total mailbox) ! 6:1 a mailbox has no `total`
         (method@6:1 pop (field p seen)) ! 6:1 a set has no `pop`
         (method@6:1 pop (field p log)) ! 6:1 a map has no `pop`
-        (method@6:1 unwrap (field p vote)) ! 6:1 an option has no `unwrap`
+        (method@6:1 open (field p vote)) ! 6:1 an option has no `open`
         (method@6:1 sqrt n) ! 6:1 usize has no `sqrt`
         (method@6:1 ranked mailbox) ! 6:1 `ranked` needs a value as argument 1
         (method@6:1 count mailbox 1) ! 6:1 `count` needs a closure of 1 as argument 1
