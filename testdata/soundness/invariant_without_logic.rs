@@ -30,10 +30,10 @@ impl Round<InvariantWithoutLogic> for Exchange {
 }
 #[spec]
 impl InvariantWithoutLogic {
-    /// Numbers of processes have no logic.
+    /// Sums have no formula.
     #[invariant]
     pub fn never(s: &System<Self>) -> bool {
-        s.forall(|i| i.index() < s.n() && !s[i].a)
+        s.forall(|i| (0..s.n()).sum::<usize>() != 2 && !s[i].a)
     }
     /// It follows from `never`.
     #[property]
