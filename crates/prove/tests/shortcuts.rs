@@ -8,12 +8,12 @@ use heardof_test_support::not_tested;
 use std::time::Duration;
 
 const DECLARATIONS: &str = "(declare-sort Pid 0)(define-fun n () Int (set.card (as set.universe (Set Pid))))\
-                            (declare-fun x (Pid) Int)(declare-fun p () Pid)(declare-fun f (Int) Int)(declare-fun log (Pid Int) Int)";
+                            (declare-fun x (Pid) Int)(declare-fun p () Pid)(declare-fun holds (Int) Bool)(declare-fun log (Pid Int) Int)";
 const EASY: [&str; 2] = ["(forall ((i Pid)) (< 0 (x i)))", "(< 0 (x p))"];
 const WRONG_FOR_TWO: [&str; 2] = ["(< 0 (x p))", "(forall ((i Pid)) (< 0 (x i)))"];
 const WRONG_FOR_FOUR: [&str; 2] = ["(< 0 (x p))", "(< n 4)"];
 /// The engine has no term for the instance.
-const FOR_QUANTIFIERS: [&str; 2] = ["(forall ((k Int)) (< 0 (f (* 2 k))))", "(< 0 (f (* 2 (+ (x p) 1))))"];
+const FOR_QUANTIFIERS: [&str; 2] = ["(forall ((k Int)) (holds k))", "(holds (+ (* 2 (x p)) 7))"];
 const WRONG_ENTRY: [&str; 2] = ["(< 0 (log p 1))", "(forall ((i Pid)) (< 0 (log i 1)))"];
 const RIGHT_ENTRY: [&str; 2] = ["(< 0 (log p 1))", "(<= 0 (log p 1))"];
 
