@@ -36,6 +36,7 @@ pub mod limits;
 mod live;
 pub mod mutants;
 pub mod options;
+mod partial;
 mod predicate;
 mod quorums;
 pub mod requirement;

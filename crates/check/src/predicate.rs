@@ -5,7 +5,7 @@
 //! another shape is evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
 use crate::inline::{conjuncts, fresh, inlined, quantified};
-use crate::text::may_panic;
+use crate::partial::may_panic;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Op, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Stuck, Subject};

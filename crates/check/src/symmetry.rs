@@ -6,7 +6,7 @@
 //! Example: `mailbox.values().filter(..).count()` and `for (_, m) in mailbox { p.x = p.x.max(*m); }` keep the symmetry.
 //! `mailbox.values().last()` and `mailbox.any(|log| log[0] == 1)` do not.
 
-use crate::text::may_panic;
+use crate::partial::may_panic;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
     AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp, Node, OptionOp, SetOp, SourceOp, SystemOp,

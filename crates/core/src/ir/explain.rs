@@ -23,6 +23,7 @@ mod layout;
 mod sections;
 mod sequences;
 mod steps;
+mod synthesized;
 
 use super::sorts::SortError;
 use super::typed::{self, Constructor, Effects, Function, Node, Resolution, Ty, Typed};

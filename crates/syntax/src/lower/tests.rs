@@ -317,7 +317,7 @@ fn outside_the_subset() {
     refused("for k in 0.. { }", "a range without both bounds is outside the subset here");
     refused("break;", "this `break` has nothing to leave");
     refused("for q in mailbox { mailbox.any(|m| continue); }", "this `continue` has no loop");
-    refused("todo!()", "the macro `todo!` is outside the subset");
+    refused("todo![]", "the macro `todo!` is outside the subset");
     refused("assert_eq!(1)", "these are not the arguments of `assert_eq!`");
     refused("mailbox.count(|m, n| true)", "a closure with 1 parameter is expected here");
     refused("mailbox.len(|m| true)", "`len` does not take these arguments");

@@ -6,9 +6,8 @@
 //! Worked example: `3 * mailbox.len() > 2 * ctx.n()` is a comparison; [`Notation::relation`] moves the factor 3 to the other side,
 //! and the result is `|mb_p| > 2n/3`.
 
-use super::expansions::{Shown, written};
 use super::layout::{Doc, cat, enclosed, group, infix, separated, text};
-use super::sequences::asserted;
+use super::synthesized::{Shown, asserted, written};
 use crate::collections::BTREE;
 use crate::ir::Op;
 use crate::typed::{Builtin, Constructor, Effects, Expr, Function, Lambda, Member, Node, Pattern, Typed, Variable};

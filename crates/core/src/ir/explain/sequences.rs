@@ -6,12 +6,6 @@ use super::formula::{Formula, Level, Notation, atom};
 use super::layout::{Doc, cat, enclosed, separated, text};
 use crate::typed::{Expr, NewOp, Node, PanicOp, VecOp, WordOp};
 
-/// The condition, if `e` is `assert!(condition)`.
-pub(super) fn asserted(e: &Expr) -> Option<&Expr> {
-    let Node::If(condition, _, otherwise) = &e.node else { return None };
-    otherwise.call_of(PanicOp::Assertion).map(|_| &**condition)
-}
-
 impl Notation<'_> {
     pub(super) fn of_new(&self, op: NewOp, args: &[Expr]) -> Formula {
         let all = |separator| separated(args.iter().map(|e| self.at(e, Level::Any)).collect(), separator);

@@ -7,10 +7,9 @@
 //!     x_p := v
 //! ```
 
-use super::expansions::{Shown, is_discarded};
 use super::formula::{Case, Level, Meaning, Names, Notation, operands, parameters, pattern, symbol};
 use super::layout::{Doc, cat, group, infix, separated, text, words};
-use super::sequences::asserted;
+use super::synthesized::{Shown, asserted, is_discarded};
 use super::{INDENT, WIDTH};
 use crate::ir::Op;
 use crate::typed::{Arm, Builtin, Constructor, Effects, Expr, Function, FunctionOp, Lambda, MailboxOp, MapOp, Node, Pattern, SetOp};
