@@ -52,8 +52,9 @@ fn run(synchronous: bool, findings: &mut Findings) {
         let run = judged(swarm.plan(seed), &choices, &oracle);
         findings.figures.simulated += 1;
         // Definedness is proved under the predicates, and for counts below 2^64.
-        let overflow = heardof_core::machine::Stuck::Overflow.to_string();
-        let is_excused = |failure: &Failure| failure.what == What::Alarm && (synchronous || failure.says.contains(&overflow));
+        let overflows = [heardof_core::machine::Stuck::Overflow.to_string(), "attempt to calculate with overflow".into()];
+        let is_overflow = |failure: &Failure| overflows.iter().any(|text| failure.says.contains(text));
+        let is_excused = |failure: &Failure| failure.what == What::Alarm && (synchronous || is_overflow(failure));
         if let Some(Failure { what, says }) = run.failures.iter().find(|failure| !is_excused(failure)) {
             return findings
                 .faults

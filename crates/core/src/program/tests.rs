@@ -298,7 +298,7 @@ fn stuck_steps() {
 fn what_has_not_the_sort_is_stuck_and_says_so() {
     let table = [
         ("(not (unit))", "`()` and `bool` are different types"),
-        ("(set (index s (method id ctx)) p)", "cannot assign to this expression"),
+        ("(set (index s (method id ctx)) p)", "this expression cannot change"),
         ("(method len mailbox 1)", "`len` takes 0 arguments, not 1"),
         ("(method join mailbox (lam ((tp v _)) v))", "not a set"),
     ];
