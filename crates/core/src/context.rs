@@ -15,12 +15,23 @@ pub struct Context<Q = (), C = ()> {
     coordinator: Pid,
     parameters: Q,
     request: Option<C>,
+    request_read: RequestRead,
     coin: Coin,
     drawn: Cell<bool>,
     /// How many choices were made in this round, up to `u8::MAX`.
     choices: Cell<u8>,
     /// What decides the choices instead of the coin's seed.
     tape: Option<Arc<Tape>>,
+}
+
+/// Whether the algorithm may have seen the request. A copy of the context cannot report its reads, so copying counts as one.
+#[derive(Debug, Default)]
+struct RequestRead(Cell<bool>);
+
+impl Clone for RequestRead {
+    fn clone(&self) -> RequestRead {
+        RequestRead(Cell::new(self.0.replace(true)))
+    }
 }
 
 /// For tools: a coin, computed only when it is read.
@@ -62,7 +73,8 @@ impl<Q, C> Context<Q, C> {
     /// For tools: the context of `id` in `round`, which belongs to `phase`. Coin false, no request.
     pub fn new(id: Pid, n: usize, round: usize, phase: Phase, coordinator: Pid, parameters: Q) -> Self {
         let (coin, drawn, choices) = (Coin::Fixed(false), Cell::new(false), Cell::new(0));
-        Context { id, n, round, phase, coordinator, parameters, request: None, coin, drawn, choices, tape: None }
+        let request_read = RequestRead::default();
+        Context { id, n, round, phase, coordinator, parameters, request: None, request_read, coin, drawn, choices, tape: None }
     }
     /// For tools: with this coin.
     pub fn with_coin(mut self, coin: bool) -> Self {
@@ -90,6 +102,15 @@ impl<Q, C> Context<Q, C> {
     /// For tools: sets the application's request.
     pub fn ask(&mut self, request: Option<C>) {
         self.request = request;
+        self.request_read.0.set(false);
+    }
+    /// For tools: the request, without marking it as read.
+    pub fn peek_request(&self) -> Option<&C> {
+        self.request.as_ref()
+    }
+    /// For tools: the request, if the algorithm has read it since [`ask`](Context::ask).
+    pub fn consumed_request(&self) -> Option<&C> {
+        self.request.as_ref().filter(|_| self.request_read.0.get())
     }
     /// For tools: whether `coin` was called.
     pub fn drew_coin(&self) -> bool {
@@ -156,7 +177,10 @@ impl<Q, C> Context<Q, C> {
         self.tape.as_ref().map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
     }
     /// The application's request to this process in this round, if any.
+    ///
+    /// A service offers a request in every round until the algorithm calls this. So call it only where the request is handled.
     pub fn request(&self) -> Option<&C> {
+        self.request_read.0.set(true);
         self.request.as_ref()
     }
     /// All processes.
@@ -176,6 +200,7 @@ impl<Q, C> Context<Q, C> {
             coordinator: self.coordinator,
             parameters,
             request: self.request.clone(),
+            request_read: self.request_read.clone(),
             coin: self.coin,
             drawn: self.drawn.clone(),
             choices: self.choices.clone(),

@@ -3,7 +3,7 @@
 use crate::datum::{Datum, Sort};
 use crate::ir::Field;
 use crate::mailbox::{Mailbox, Outbox, Pool};
-use crate::value::Value;
+use crate::value::{Sequence, Value};
 use crate::{Context, Phase, Pid};
 
 /// The state of a process; `#[derive(State)]` implements it.
@@ -25,6 +25,11 @@ pub trait State: Value {
         let (state, outputs) = (self.to_datum(), Self::fields().into_iter().filter(|f| f.output));
         let mut there = outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
         there.peek().is_some() && there.all(|there| there)
+    }
+    /// The first output of a compiled algorithm that is a `Vec`.
+    #[doc(hidden)]
+    fn heardof_stream(&self) -> Option<&dyn Sequence> {
+        None
     }
 }
 

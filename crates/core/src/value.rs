@@ -35,9 +35,23 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     fn is_there(&self) -> bool {
         false
     }
+    /// The value itself, if it is a `Vec`.
+    #[doc(hidden)]
+    fn heardof_sequence(&self) -> Option<&dyn Sequence> {
+        None
+    }
     /// Records the generic fields of this type and of the types inside it.
     #[doc(hidden)]
     fn declare(_: &mut Declarations) {}
+}
+
+/// A `Vec` with the type of its elements erased.
+#[doc(hidden)]
+pub trait Sequence {
+    /// The number of elements.
+    fn length(&self) -> usize;
+    /// Calls [`Value::visit`] on the element at `index`, which must exist.
+    fn visit_element(&self, index: usize, f: &mut dyn FnMut(&dyn Any));
 }
 
 /// Why bytes are not a value.

@@ -13,7 +13,7 @@ pub use heardof_core::describe::{MethodsOf, ProcessText, RoundText, Source};
 pub use heardof_core::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_core::process::{Faults, Process, Progress, State, provided};
 pub use heardof_core::spec::{IntoSpec, Spec, Specified};
-pub use heardof_core::value::{DecodeError, Value};
+pub use heardof_core::value::{DecodeError, Sequence, Value};
 pub use heardof_core::{Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, silent, to, to_all};
 pub use heardof_macros::native;
 pub use probes::*;
@@ -96,6 +96,8 @@ pub trait Part: Sized {
     fn decode_from(input: &mut &[u8]) -> Result<Self, DecodeError>;
     /// `Value::is_there`
     fn there(&self) -> bool;
+    /// `Value::heardof_sequence`
+    fn sequence(&self) -> Option<&dyn Sequence>;
 }
 
 impl<T: Value> Part for T {
@@ -134,6 +136,9 @@ impl<T: Value> Part for T {
     }
     fn there(&self) -> bool {
         self.is_there()
+    }
+    fn sequence(&self) -> Option<&dyn Sequence> {
+        self.heardof_sequence()
     }
 }
 

@@ -32,6 +32,18 @@ impl<T: Value> Value for Vec<T> {
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         decode_sequence(input, None, T::decode)
     }
+    fn heardof_sequence(&self) -> Option<&dyn super::Sequence> {
+        Some(self)
+    }
+}
+
+impl<T: Value> super::Sequence for Vec<T> {
+    fn length(&self) -> usize {
+        self.len()
+    }
+    fn visit_element(&self, index: usize, f: &mut dyn FnMut(&dyn Any)) {
+        self[index].visit(f);
+    }
 }
 
 impl<T: Value, const N: usize> Value for [T; N] {

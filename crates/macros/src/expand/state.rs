@@ -22,6 +22,10 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         quote!(#there(&self.#ident))
     });
     let there = if fields.iter().any(|f| f.output) { quote!(#(#there)&&*) } else { quote!(false) };
+    let sequences = fields.iter().filter(|f| f.output).map(|StateField { ident, ty, .. }| {
+        let sequence = part(ty, "sequence");
+        quote!(.or(#sequence(&self.#ident)))
+    });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })
@@ -38,6 +42,9 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
                 ::heardof::__private::std::vec![#(#fields),*]
             }
             fn settled(&self) -> bool { #there }
+            fn heardof_stream(&self) -> ::heardof::__private::std::option::Option<&dyn ::heardof::__private::Sequence> {
+                ::heardof::__private::std::option::Option::None #(#sequences)*
+            }
         },
     );
     quote!(#data #state #errors)

@@ -52,6 +52,6 @@ impl<P: Process> Instance<P> {
     }
 
     fn asked(&self) -> Option<String> {
-        self.ctx.request().map(|request| request.to_datum().to_string())
+        self.ctx.peek_request().map(|request| request.to_datum().to_string())
     }
 }

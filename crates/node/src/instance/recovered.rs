@@ -135,7 +135,7 @@ impl<P: Process> Instance<P> {
         let mut out = Vec::with_capacity(128);
         self.ctx.parameters().encode(&mut out);
         self.ctx.peek().encode(&mut out);
-        self.ctx.request().cloned().encode(&mut out);
+        self.ctx.peek_request().cloned().encode(&mut out);
         self.state.encode(&mut out);
         let history = self.extra.iter().flat_map(|extra| &extra.history);
         const { assert!(HISTORY_ROUNDS <= u8::MAX as usize) };
