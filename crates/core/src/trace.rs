@@ -39,6 +39,9 @@ use std::fmt;
 /// The version of the format.
 pub const VERSION: usize = 2;
 
+/// The [state](RoundRecord::state) of a round after which no digest was taken, because the state is large.
+pub const NO_DIGEST: u64 = 0x6e6f_2064_6967_6573;
+
 /// How many lines the header takes.
 pub const HEADER_LINES: usize = 5;
 
