@@ -33,8 +33,10 @@ pub struct Raft<C> {
     /// The log.
     pub log: Vec<Entry<C>>,
     /// How many entries this process knows to be committed.
-    #[output]
     pub commit: usize,
+    /// The committed entries, as the application gets them at the end of a term.
+    #[output]
+    pub applied: Vec<Entry<C>>,
     /// The command that the candidate appends if it is elected.
     pub pending: Option<C>,
     /// It has voted for the candidate of this term.
@@ -69,9 +71,9 @@ impl<C: Value> Raft<C> {
 impl<C: Value> Process for Raft<C> {
     type Input = ();
     type Rounds = (RequestVote, Vote, Append, Acknowledge, Commit);
-    const TRANSFERABLE: bool = false; // `commit` means nothing without the log.
+    const TRANSFERABLE: bool = false; // `applied` keeps growing.
     fn init(_input: (), _ctx: &Context<(), C>) -> Self {
-        Self { log: Vec::new(), commit: 0, pending: None, voted: false, next: None, matched: false }
+        Self { log: Vec::new(), commit: 0, applied: Vec::new(), pending: None, voted: false, next: None, matched: false }
     }
 }
 
@@ -83,7 +85,7 @@ pub struct Vote;
 pub struct Append;
 /// The leader commits an entry of its own term that a majority has, and with it all earlier entries.
 pub struct Acknowledge;
-/// Followers learn what is committed, and the term ends.
+/// Followers learn what is committed, all apply it, and the term ends.
 pub struct Commit;
 
 #[round]
@@ -95,6 +97,9 @@ impl<C: Value> Round<Raft<C>> for RequestVote {
     fn update(p: &mut Raft<C>, mailbox: &Mailbox<Self::Message>, ctx: &Context<(), C>) {
         p.voted = mailbox.from(ctx.coordinator()).is_some_and(|rank| *rank >= p.rank());
         p.pending = if ctx.is_coordinator() { ctx.request().cloned() } else { None };
+    }
+    fn ready(_p: &Raft<C>, mailbox: &Mailbox<Self::Message>, ctx: &Context<(), C>) -> Progress {
+        if mailbox.from(ctx.coordinator()).is_some() { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -110,6 +115,10 @@ impl<C: Value> Round<Raft<C>> for Vote {
             p.log.push(Entry { term: ctx.phase(), command });
         }
     }
+    /// The candidate waits for more than a majority, so that its suffix starts early enough for a follower that lags.
+    fn ready(_p: &Raft<C>, mailbox: &Mailbox<usize>, ctx: &Context<(), C>) -> Progress {
+        if !ctx.is_coordinator() || mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+    }
 }
 
 #[round]
@@ -122,13 +131,13 @@ impl<C: Value> Round<Raft<C>> for Append {
     fn update(p: &mut Raft<C>, mailbox: &Mailbox<Suffix<C>>, ctx: &Context<(), C>) {
         let Some(suffix) = mailbox.from(ctx.coordinator()) else { return };
         p.matched = suffix.start <= p.log.len() && p.term_at(suffix.start) == suffix.previous_term;
-        if p.matched {
-            let mut log = p.log[..suffix.start].to_vec();
-            log.extend_from_slice(&suffix.entries);
-            if !p.log.starts_with(&log) {
-                p.log = log;
-            }
+        if p.matched && !p.log[suffix.start..].starts_with(&suffix.entries) {
+            p.log.truncate(suffix.start);
+            p.log.extend_from_slice(&suffix.entries);
         }
+    }
+    fn ready(p: &Raft<C>, mailbox: &Mailbox<Suffix<C>>, ctx: &Context<(), C>) -> Progress {
+        if mailbox.from(ctx.coordinator()).is_some() || !p.voted || ctx.is_coordinator() { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
@@ -143,6 +152,9 @@ impl<C: Value> Round<Raft<C>> for Acknowledge {
             p.commit = p.log.len();
         }
     }
+    fn ready(p: &Raft<C>, mailbox: &Mailbox<()>, ctx: &Context<(), C>) -> Progress {
+        if p.next.is_none() || 2 * mailbox.len() > ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+    }
 }
 
 #[round]
@@ -155,12 +167,31 @@ impl<C: Value> Round<Raft<C>> for Commit {
         if let Some(commit) = mailbox.from(ctx.coordinator()).filter(|_| p.matched) {
             p.commit = p.commit.max(*commit);
         }
+        p.applied.extend_from_slice(&p.log[p.applied.len()..p.commit]);
         (p.pending, p.voted, p.next, p.matched) = (None, false, None, false);
+    }
+    fn ready(p: &Raft<C>, mailbox: &Mailbox<usize>, ctx: &Context<(), C>) -> Progress {
+        if mailbox.from(ctx.coordinator()).is_some() || !p.matched || ctx.is_coordinator() { Progress::GoAhead } else { Progress::Deadline }
     }
 }
 
 #[spec]
 impl<C: Value> Raft<C> {
+    /// Of the entries that two processes have applied, one sequence is a prefix of the other.
+    #[property]
+    pub fn prefix_agreement(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| s[i].applied.starts_with(&s[j].applied) || s[j].applied.starts_with(&s[i].applied))
+    }
+    /// The applied entries only grow.
+    #[property]
+    pub fn append_only(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].applied.starts_with(&old[i].applied))
+    }
+    /// Only committed entries are applied.
+    #[invariant(always)]
+    pub fn applied_is_committed(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].applied.len() <= s[i].commit && s[i].log.starts_with(&s[i].applied))
+    }
     /// Indices are within the log, and only the candidate leads.
     #[invariant(always)]
     pub fn well_formed(s: &System<Self>) -> bool {
