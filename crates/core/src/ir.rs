@@ -22,6 +22,7 @@ pub(crate) mod ascription;
 mod bare;
 pub(crate) mod encoding;
 pub mod explain;
+pub mod lifetime;
 pub(crate) mod reserved;
 #[cfg(test)]
 pub(crate) mod sample;

@@ -25,6 +25,7 @@ pub mod datum;
 #[doc(hidden)]
 pub mod declarations;
 pub mod describe;
+mod drawn;
 pub mod heard_of;
 mod injected_bug;
 pub mod ir;
