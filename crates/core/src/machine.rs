@@ -4,7 +4,7 @@
 //! checked like the original, and native code and IR can be compared on the same inputs.
 
 pub mod interpreted;
-mod native;
+pub(crate) mod native;
 
 pub use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 pub use interpreted::Interpreted;

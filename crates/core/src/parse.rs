@@ -235,8 +235,16 @@ impl<'a> Parser<'a> {
                 '\\' => match chars.next() {
                     Some((_, 'n')) => out.push('\n'),
                     Some((_, 't')) => out.push('\t'),
+                    Some((_, 'r')) => out.push('\r'),
+                    Some((_, '0')) => out.push('\0'),
+                    Some((_, 'u')) => {
+                        let digits: String = chars.by_ref().map(|(_, c)| c).take_while(|c| *c != '}').take(8).collect();
+                        let code = digits.strip_prefix('{').and_then(|digits| u32::from_str_radix(digits, 16).ok());
+                        let Some(c) = code.and_then(char::from_u32) else { return self.fail("a character such as \\u{7f}") };
+                        out.push(c);
+                    }
                     Some((_, c @ ('"' | '\\' | '\''))) => out.push(c),
-                    _ => return self.fail("a known escape: \\n, \\t, \\\", \\\\"),
+                    _ => return self.fail("a known escape: \\n, \\r, \\t, \\0, \\u{..}, \\\", \\\\"),
                 },
                 c => out.push(c),
             }
@@ -249,6 +257,12 @@ impl<'a> Parser<'a> {
 mod tests {
     use super::*;
     use crate::datum::Bounds;
+
+    #[test]
+    fn every_escape_of_a_displayed_text_parses_back() {
+        let text = Datum::Text("a\r\n\t\0\u{7f}\u{301}\u{10ffff}\"\\' #é".into());
+        assert_eq!(Datum::parse(&text.to_string(), &Sort::Text), Ok(text));
+    }
 
     #[test]
     fn what_is_displayed_parses_back() {

@@ -26,6 +26,13 @@ pub trait State: Value {
         let mut there = outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
         there.peek().is_some() && there.all(|there| there)
     }
+    /// The value of an output field; of a `Vec` without its first `skip` elements, and `None` if it has fewer. The derived implementation
+    /// converts nothing else.
+    #[doc(hidden)]
+    fn heardof_output(&self, field: &str, skip: usize) -> Option<Datum> {
+        let value = self.to_datum().field(field)?.clone();
+        if skip == 0 { Some(value) } else { Some(Datum::sequence(value.as_sequence()?.get(skip..)?.to_vec())) }
+    }
     /// The first output of a compiled algorithm that is a `Vec`.
     #[doc(hidden)]
     fn heardof_stream(&self) -> Option<&dyn Sequence> {

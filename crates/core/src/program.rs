@@ -169,6 +169,14 @@ impl Program {
         parts::fields(state).is_ok_and(|fields| !self.outputs.is_empty() && self.outputs.iter().all(|k| fields[*k].is_some()))
     }
 
+    fn output(&self, state: &AnyValue, field: &str, skip: usize) -> Option<crate::Datum> {
+        let Format::Struct(_, names, formats) = &self.state else { return None };
+        let k = names.iter().position(|name| *name == field)?;
+        let value = &parts::fields(state).ok()?[k];
+        let Format::Sequence(element, None) = &formats[k] else { return Some(formats[k].datum(value)) };
+        Some(crate::Datum::sequence(parts::fields(value).ok()?.get(skip..)?.iter().map(|value| element.datum(value)).collect()))
+    }
+
     fn digest_outputs(&self, state: &AnyValue) -> u64 {
         let mut bytes = vec![];
         if let (Format::Struct(_, _, formats), Ok(fields)) = (&self.state, parts::fields(state)) {

@@ -22,12 +22,22 @@
 //! for every round before r. Where what is sent may depend on chance or on the application (the coin was read, a request was there), a line
 //! `sending 3 coin true request -` goes before it, for the round may never be finished. A process that is killed simply has no more lines.
 //! [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
+//!
+//! A long-lived process writes format 3, which differs in one point: a round may have `state -`, because a large state is digested only now
+//! and then.
 
+mod admission;
 mod choices;
+mod claims;
+mod model;
 mod replay;
+mod report;
+mod round;
 
 pub use choices::recorded_update;
-pub use replay::{Mismatch, Outcome, Predicate, Replay, ReplayError, What, replay, replay_on};
+pub use claims::Budget;
+pub use replay::{Replayer, replay, replay_on};
+pub use report::{Claim, Findings, Mismatch, Outcome, Outside, Predicate, Replay, ReplayError, What};
 
 use crate::Pid;
 use crate::datum::{Datum, Sort};
@@ -36,8 +46,11 @@ use crate::process::{Process, Rounds};
 use crate::value::{Value, digest_bytes};
 use std::fmt;
 
-/// The version of the format.
+/// The version of the format in which every round has a digest of the state.
 pub const VERSION: usize = 2;
+
+/// The version of the format in which a round may have [`NO_DIGEST`].
+const LONG_LIVED_VERSION: usize = 3;
 
 /// The [state](RoundRecord::state) of a round after which no digest was taken, because the state is large.
 pub const NO_DIGEST: u64 = 0x6e6f_2064_6967_6573;
@@ -92,9 +105,16 @@ impl Header {
     }
     /// The first lines of the recording.
     pub fn lines(&self) -> String {
+        self.lines_of(VERSION)
+    }
+    /// The first lines of a recording whose rounds may have [`NO_DIGEST`].
+    pub fn lines_long_lived(&self) -> String {
+        self.lines_of(LONG_LIVED_VERSION)
+    }
+    fn lines_of(&self, version: usize) -> String {
         let cluster = Datum::Text(self.cluster.as_str().into());
         [
-            format!("heardof-trace {VERSION} {} {:016x}", self.algorithm, self.fingerprint),
+            format!("heardof-trace {version} {} {:016x}", self.algorithm, self.fingerprint),
             format!("cluster {cluster}"),
             format!("process {} of {}", self.id, self.n),
             format!("parameters {}", self.parameters),
@@ -111,7 +131,7 @@ impl Header {
 pub struct RoundRecord {
     /// Its number.
     pub round: usize,
-    /// The digest of the state after `update`.
+    /// The digest of the state after `update`, or [`NO_DIGEST`].
     pub state: u64,
     /// The coin, if it was looked at.
     pub coin: Option<bool>,
@@ -177,7 +197,8 @@ impl fmt::Display for Record {
                 let coin = drawn(coin);
                 let heard: Vec<String> = heard.iter().map(|(q, digest)| format!("{q}:{digest:016x}")).collect();
                 let heard = if heard.is_empty() { "-".to_string() } else { heard.join(",") };
-                write!(f, "round {round} state {state:016x} coin {coin} heard {heard} request {}", request.as_deref().unwrap_or("-"))
+                let state = if *state == NO_DIGEST { "-".to_string() } else { format!("{state:016x}") };
+                write!(f, "round {round} state {state} coin {coin} heard {heard} request {}", request.as_deref().unwrap_or("-"))
             }
             Record::Forwarded { round, field, value } => write!(f, "forwarded {round} {field} {value}"),
             Record::Recovered(round) => write!(f, "recovered {round}"),
@@ -273,13 +294,18 @@ impl Trace {
         if lines.len() < HEADER_LINES {
             return Err(fail(lines.len() + 1, format!("expected the {HEADER_LINES} lines of a header, found {}", lines.len())));
         }
-        let header = header(&lines).map_err(|(line, problem)| fail(line, problem))?;
+        let is_long_lived = lines[0].starts_with(&format!("heardof-trace {LONG_LIVED_VERSION} "));
+        let version = if is_long_lived { LONG_LIVED_VERSION } else { VERSION };
+        let header = header(&lines, version).map_err(|(line, problem)| fail(line, problem))?;
         let (rounds, forwarded, recovered) = (vec![], vec![], vec![]);
         let mut trace = Trace { source: source.to_string(), header, rounds, sending: None, forwarded, recovered, end: None, torn };
         // How many forwarded outputs there were when it last came back.
         let mut told_before = 0;
         for (k, line) in lines.iter().enumerate().skip(HEADER_LINES) {
             let record = record(line).ok_or_else(|| fail(k + 1, format!("expected a record, found `{line}`")))?;
+            if !is_long_lived && matches!(record, Record::Round(RoundRecord { state: NO_DIGEST, .. })) {
+                return Err(fail(k + 1, format!("expected a digest of the state in format {VERSION}, found none")));
+            }
             if matches!(record, Record::Recovered(_)) {
                 told_before = trace.forwarded.len();
             }
@@ -357,8 +383,8 @@ fn hex(text: &str) -> Option<u64> {
     if text.len() == 16 { u64::from_str_radix(text, 16).ok() } else { None }
 }
 
-fn header(lines: &[&str]) -> Result<Header, (usize, String)> {
-    let start = format!("heardof-trace {VERSION} ");
+fn header(lines: &[&str], version: usize) -> Result<Header, (usize, String)> {
+    let start = format!("heardof-trace {version} ");
     let first = || lines[0].strip_prefix(&start)?.split_once(' ').and_then(|(name, print)| Some((name.to_string(), hex(print)?)));
     let (algorithm, fingerprint) = first().ok_or_else(|| (1, format!("expected `{start}ALGORITHM FINGERPRINT`, found `{}`", lines[0])))?;
     let text = |k: usize, key: &str| {
@@ -417,7 +443,8 @@ fn round_record(rest: &str) -> Option<RoundRecord> {
     let (heard, request) = rest.split_once(" request ")?;
     let one = |text: &str| text.split_once(':').and_then(|(q, digest)| Some((pid(q)?, hex(digest)?)));
     let heard = if heard == "-" { vec![] } else { heard.split(',').map(one).collect::<Option<_>>()? };
-    Some(RoundRecord { round: round.parse().ok()?, state: hex(state)?, coin: coin(drawn)?, heard, request: optional(request) })
+    let state = if state == "-" { NO_DIGEST } else { hex(state)? };
+    Some(RoundRecord { round: round.parse().ok()?, state, coin: coin(drawn)?, heard, request: optional(request) })
 }
 
 #[cfg(test)]

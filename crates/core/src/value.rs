@@ -50,6 +50,8 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
 pub trait Sequence {
     /// The number of elements.
     fn length(&self) -> usize;
+    /// The elements from `start` on, if there are that many.
+    fn suffix(&self, start: usize) -> Option<Datum>;
     /// Calls [`Value::visit`] on the element at `index`, which must exist.
     fn visit_element(&self, index: usize, f: &mut dyn FnMut(&dyn Any));
 }

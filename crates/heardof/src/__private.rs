@@ -98,6 +98,8 @@ pub trait Part: Sized {
     fn there(&self) -> bool;
     /// `Value::heardof_sequence`
     fn sequence(&self) -> Option<&dyn Sequence>;
+    /// `Sequence::suffix` of a `Vec`, and `Value::to_datum` of any other value.
+    fn suffix(&self, start: usize) -> Option<Datum>;
 }
 
 impl<T: Value> Part for T {
@@ -139,6 +141,9 @@ impl<T: Value> Part for T {
     }
     fn sequence(&self) -> Option<&dyn Sequence> {
         self.heardof_sequence()
+    }
+    fn suffix(&self, start: usize) -> Option<Datum> {
+        self.heardof_sequence().map_or_else(|| Some(self.to_datum()), |sequence| sequence.suffix(start))
     }
 }
 

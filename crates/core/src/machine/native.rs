@@ -33,18 +33,18 @@ impl<P: Specified> Native<P> {
     }
 }
 
-fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
+pub(crate) fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
     T::from_datum(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {}", T::sort())))
 }
 
-fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
+pub(crate) fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
     let request = at.request.map(typed::<P::Request>).transpose()?;
     let context = Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
     Ok(context.with_coin(at.coin).with_request(request))
 }
 
 /// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this far with one.
-fn without_choice<T, Q, C>(result: T, context: &Context<Q, C>) -> Result<T, Stuck> {
+pub(crate) fn without_choice<T, Q, C>(result: T, context: &Context<Q, C>) -> Result<T, Stuck> {
     if context.has_chosen() { Err(Stuck::Sort("only `update` may call `choose_from`".into())) } else { Ok(result) }
 }
 

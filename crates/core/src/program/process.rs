@@ -209,6 +209,9 @@ impl State for TextProcess {
     fn settled(&self) -> bool {
         program().is_settled(&self.0)
     }
+    fn heardof_output(&self, field: &str, skip: usize) -> Option<Datum> {
+        program().output(&self.0, field, skip)
+    }
 }
 
 #[diagnostic::do_not_recommend]

@@ -2,295 +2,143 @@
 //!
 //! 1. *Admission.* All traces must be of one run of this algorithm: same name, fingerprint, cluster, size and parameters, each process
 //!    once, and a trace for every process that was heard. Otherwise nothing is replayed.
-//! 2. *Rounds.* Round by round, the processes that recorded the round act; the machine computes what they must have heard and where they
-//!    must be now. Every digest is compared. A crashed process has no further record and stays unchanged; what it sent in the round after
-//!    its last record can still be computed, and heard, for a record is written before anything of the next round is sent.
+//! 2. *Rounds.* Round by round, the processes that recorded the round act; the model computes what they must have heard and where they
+//!    must be now. Every digest is compared. A crashed process has no further record; what it sent in the round after its last record can
+//!    still be computed, and heard, for a record is written before anything of the next round is sent.
 //! 3. *Predicates.* The safety predicates of the specification are evaluated in every round, over the processes that recorded it: of
 //!    the others one may assume that they heard what the predicate asks for.
 //! 4. *Forwarded outputs* must be outputs of some process that came to them by its rounds.
+//! 5. *Claims*, on request. Properties and invariants compare all processes after the same number of rounds. So a process whose recording
+//!    has ended is *continued*: it executes the remaining rounds with heard-of sets that the safety predicates allow, and no recorded
+//!    process hears it. A process without a recording gets the input of another. The result is an execution of the model that contains
+//!    the run, so a violation in it refutes the claim. Where the predicates fail, the evaluation of claims ends.
 
-use super::choices::recorded_update;
-use super::{End, Trace};
-use crate::datum::{Datum, Sort};
+use super::admission::{one_run, outcome, value};
+use super::claims::{Budget, Claims};
+use super::model::{InPlace, Model, Start, Untyped};
+use super::report::{Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What};
+use super::round::Recorded;
+use super::{NO_DIGEST, RoundRecord, Trace};
+use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
-use crate::ir::{Algorithm, SpecKind};
+use crate::ir::{Speaks, SpecKind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
 use crate::spec::Specified;
 use crate::system::SystemData;
-use crate::{Mailbox, Outbox, Phase, Pid, Set};
+use crate::{Phase, Pid, Set};
 use std::cell::Cell;
 use std::fmt;
-
-/// How many mismatches are described; further ones are only counted.
-pub const MAX_MISMATCHES: usize = 100;
-
-/// What a replay found.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Replay {
-    /// How many (process, round) pairs were executed and compared.
-    pub process_rounds: usize,
-    /// How many rounds there are: one more than the last that any process recorded.
-    pub rounds: usize,
-    /// How many of them every process that had not halted recorded.
-    pub complete_rounds: usize,
-    /// Where run and model differ, the first `MAX_MISMATCHES`. Empty: the run is an execution of the model.
-    pub mismatches: Vec<Mismatch>,
-    /// How many there are in all.
-    pub mismatch_count: usize,
-    /// What became of each process that has a trace.
-    pub outcomes: Vec<Outcome>,
-    /// The safety predicates.
-    pub predicates: Vec<Predicate>,
-}
-
-/// A difference between run and model.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Mismatch {
-    /// The process whose record differs.
-    pub process: Pid,
-    /// The round.
-    pub round: usize,
-    /// What differs.
-    pub what: What,
-    /// What the model says.
-    pub expected: String,
-    /// What was recorded.
-    pub found: String,
-}
-
-/// What can differ.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum What {
-    /// The message heard from this process.
-    Message(Pid),
-    /// The state after `update`.
-    State,
-    /// Whether the coin was looked at.
-    Coin,
-    /// A forwarded value of this output field.
-    Forwarded(String),
-}
-
-/// What became of a process.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Outcome {
-    /// The process.
-    pub process: Pid,
-    /// How many rounds it recorded.
-    pub rounds: usize,
-    /// Its output fields as its rounds left them: name, value, and the round that changed it last.
-    pub outputs: Vec<(&'static str, Datum, Option<usize>)>,
-    /// Outputs that others told it: name and value.
-    pub forwarded: Vec<(String, Datum)>,
-    /// How its trace ends; `None`: cut off.
-    pub end: Option<End>,
-}
-
-/// How a safety predicate fared.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Predicate {
-    /// Its name.
-    pub name: String,
-    /// In how many rounds it was evaluated. 0: it speaks of the states of all processes, and not all have a trace.
-    pub checked: usize,
-    /// The rounds in which it did not hold.
-    pub violated: Vec<usize>,
-}
-
-/// Why nothing was replayed.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum ReplayError {
-    /// No trace was given.
-    Empty,
-    /// A trace of something else.
-    Foreign {
-        /// The trace.
-        source: String,
-        /// What differs: algorithm, fingerprint, cluster, number of processes, parameters.
-        what: &'static str,
-        /// What it should be.
-        expected: String,
-        /// What it is.
-        found: String,
-    },
-    /// Two traces of one process.
-    Duplicate {
-        /// The process.
-        process: Pid,
-        /// The traces.
-        sources: [String; 2],
-    },
-    /// A process was heard, but its trace is not there.
-    Missing {
-        /// The process.
-        process: Pid,
-        /// The process that heard it.
-        heard_by: Pid,
-        /// When.
-        round: usize,
-    },
-    /// A text in a trace is not a value of its sort.
-    NotAValue {
-        /// The trace.
-        source: String,
-        /// Which text: parameters, input, request, output.
-        what: &'static str,
-        /// What is wrong.
-        problem: String,
-    },
-    /// The algorithm is stuck where the run was not.
-    Stuck {
-        /// The round; `None`: `init`.
-        round: Option<usize>,
-        /// Why.
-        why: Stuck,
-    },
-}
-
-impl fmt::Display for What {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            What::Message(q) => write!(f, "the message from {q}"),
-            What::State => f.write_str("the state"),
-            What::Coin => f.write_str("the coin"),
-            What::Forwarded(field) => write!(f, "the forwarded `{field}`"),
-        }
-    }
-}
-
-impl fmt::Display for Mismatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Mismatch { process, round, what, expected, found } = self;
-        write!(f, "{process} round {round}: {what} differs: expected {expected}, found {found}")
-    }
-}
-
-impl fmt::Display for ReplayError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ReplayError::Empty => f.write_str("expected traces, found none"),
-            ReplayError::Foreign { source, what, expected, found } => {
-                write!(f, "{source}: a trace of another run: expected {what} {expected}, found {found}")
-            }
-            ReplayError::Duplicate { process, sources: [a, b] } => write!(f, "{b}: expected one trace of {process}, found another in {a}"),
-            ReplayError::Missing { process, heard_by, round } => {
-                write!(f, "expected a trace of {process}, which {heard_by} heard in round {round}; found none")
-            }
-            ReplayError::NotAValue { source, what, problem } => write!(f, "{source}: the {what} cannot be read: {problem}"),
-            ReplayError::Stuck { round: None, why } => write!(f, "`init` is stuck: {why}"),
-            ReplayError::Stuck { round: Some(round), why } => {
-                write!(f, "round {round} is stuck in the model, though it was recorded: {why}")
-            }
-        }?;
-        f.write_str("; nothing was replayed")
-    }
-}
-
-impl std::error::Error for ReplayError {}
 
 /// Runs the lock-step model on the heard-of sets of `traces`, recorded by processes that ran `P` with this
 /// [`fingerprint`](super::fingerprint), and compares.
 pub fn replay<P: Specified>(traces: &[Trace], fingerprint: u64) -> Result<Replay, ReplayError> {
-    replay_on(&Native::<P>::without_text(), traces, fingerprint)
+    Ok(Replayer::new(&Native::<P>::without_text()).typed::<P>().run(traces, fingerprint)?.replay)
 }
 
-/// The same for an algorithm whose types are erased. This is not compiled for each.
+/// The same for an algorithm whose types are erased. This is not compiled for each, and converts a whole state in every step.
 pub fn replay_on(machine: &dyn Compiled, traces: &[Trace], fingerprint: u64) -> Result<Replay, ReplayError> {
-    let mut run = Run::admit(machine, traces, fingerprint)?;
-    for round in 0..run.report.rounds {
-        run.round(round)?;
+    Ok(Replayer::new(machine).run(traces, fingerprint)?.replay)
+}
+
+/// A replay with options: `Replayer::new(&machine).typed::<P>().with_claims(Budget::unlimited()).run(&traces, fingerprint)`.
+#[derive(Clone, Copy)]
+pub struct Replayer<'a> {
+    machine: &'a dyn Compiled,
+    start: Start,
+    budget: Option<Budget<'a>>,
+}
+
+impl<'a> Replayer<'a> {
+    /// Replays on untyped states, and evaluates no claim.
+    pub fn new(machine: &'a dyn Compiled) -> Self {
+        Replayer { machine, start: Untyped::start, budget: None }
     }
-    run.finish()
+    /// Replays on states of `P`, in place. The machine must be that of `P`.
+    #[must_use]
+    pub fn typed<P: Specified>(self) -> Self {
+        Replayer { start: InPlace::<P>::start, ..self }
+    }
+    /// Also evaluates the properties and invariants of the algorithm, and its termination in the last state.
+    #[must_use]
+    pub fn with_claims(self, budget: Budget<'a>) -> Self {
+        Replayer { budget: Some(budget), ..self }
+    }
+    /// Replays `traces`, recorded by processes with this [`fingerprint`](super::fingerprint).
+    pub fn run(self, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+        let mut run = Run::admit(self, traces, fingerprint)?;
+        run.begin().map_err(|why| ReplayError::Stuck { round: None, why })?;
+        let mut recorded = Recorded::new(run.traces.len());
+        for round in 0..run.found.replay.rounds {
+            recorded.read(&run.traces, round, &self.machine.algorithm().request)?;
+            run.round(round, &recorded).map_err(|why| ReplayError::Stuck { round: Some(round), why })?;
+        }
+        Ok(run.finish())
+    }
+}
+
+impl fmt::Debug for Replayer<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Replayer({}, {:?})", self.machine.algorithm().name, self.budget)
+    }
 }
 
 struct Run<'a> {
     machine: &'a dyn Compiled,
+    model: Box<dyn Model + 'a>,
     /// By process.
     traces: Vec<Option<&'a Trace>>,
-    system: SystemData,
     /// The numbers of the safety predicates among the specification functions.
     safety: Vec<usize>,
+    /// The heard-of sets of the previous round, as recorded.
     before: Option<HeardOfData>,
+    /// The same with the continued processes.
+    completed_before: Option<HeardOfData>,
     /// Whether `init` looked at the coin of round 0, by process.
     init_drew: Vec<bool>,
-    report: Replay,
+    /// Before which round each process halted.
+    halted: Vec<Option<usize>>,
+    /// The digest of each state after the previous round, if it was taken.
+    digests: Vec<Option<u64>>,
+    /// Whether the model has a state of every process.
+    has_all_states: bool,
+    claims: Option<Claims<'a>>,
+    found: Findings,
 }
 
-/// What was recorded of the adversary and the application in a round, by process.
-struct Choice {
-    heard: Vec<Set<Pid>>,
-    coins: Vec<bool>,
-    requests: Vec<Option<Datum>>,
-    acting: Set<Pid>,
-}
-
-/// What a process went through in a round of the model.
-#[derive(Default)]
-struct Observed {
-    /// Digests of what it heard.
-    messages: Vec<(Pid, u64)>,
-    drew_coin: bool,
-}
-
-fn value(source: &str, what: &'static str, text: &str, sort: &Sort) -> Result<Datum, ReplayError> {
-    Datum::parse(text, sort).map_err(|e| ReplayError::NotAValue { source: source.to_string(), what, problem: e.to_string() })
-}
-
-/// Every trace belongs to one run of `algorithm`, each process at most once. Returns them by process.
-fn one_run<'a>(algorithm: &str, traces: &'a [Trace], fingerprint: u64) -> Result<Vec<Option<&'a Trace>>, ReplayError> {
-    let first = &traces.first().ok_or(ReplayError::Empty)?.header;
-    let mut by_process: Vec<Option<&Trace>> = vec![None; first.n];
-    for trace in traces {
-        let h = &trace.header;
-        let equal = [
-            ("algorithm", algorithm.to_string(), h.algorithm.clone()),
-            ("fingerprint", format!("{fingerprint:016x}"), format!("{:016x}", h.fingerprint)),
-            ("cluster", first.cluster.clone(), h.cluster.clone()),
-            ("number of processes", first.n.to_string(), h.n.to_string()),
-            ("parameters", first.parameters.clone(), h.parameters.clone()),
-        ];
-        if let Some((what, expected, found)) = equal.into_iter().find(|(_, expected, found)| expected != found) {
-            return Err(ReplayError::Foreign { source: trace.source.clone(), what, expected, found });
-        }
-        if let Some(other) = by_process[h.id.index()].replace(trace) {
-            return Err(ReplayError::Duplicate { process: h.id, sources: [other.source.clone(), trace.source.clone()] });
-        }
-    }
-    for trace in traces {
-        for record in &trace.rounds {
-            if let Some((q, _)) = record.heard.iter().find(|(q, _)| by_process[q.index()].is_none()) {
-                return Err(ReplayError::Missing { process: *q, heard_by: trace.header.id, round: record.round });
-            }
-        }
-    }
-    Ok(by_process)
+fn specs_of(machine: &dyn Compiled, kind: &SpecKind) -> Vec<usize> {
+    machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == *kind).map(|(k, _)| k).collect()
 }
 
 impl<'a> Run<'a> {
-    fn admit(machine: &'a dyn Compiled, all: &'a [Trace], fingerprint: u64) -> Result<Self, ReplayError> {
+    fn admit(Replayer { machine, start, budget }: Replayer<'a>, all: &'a [Trace], fingerprint: u64) -> Result<Self, ReplayError> {
         let algorithm = machine.algorithm();
         let traces = one_run(&algorithm.name, all, fingerprint)?;
         let n = traces.len();
         let stuck = |why| ReplayError::Stuck { round: None, why };
         let parameters = value(&all[0].source, "parameters", &all[0].header.parameters, &algorithm.parameters)?;
         let coordinator = machine.coordinator(Phase::new(0), n, &parameters).map_err(stuck)?;
-        let mut first: Vec<Option<Datum>> = vec![None; n];
-        let mut init_drew = vec![false; n];
-        for trace in all {
-            let input = value(&trace.source, "input", &trace.header.input, &algorithm.input)?;
-            let id = trace.header.id;
-            let coin = trace.rounds.first().map_or(trace.sending.as_ref().and_then(|s| s.coin), |r| r.coin).unwrap_or(false);
-            let (phase, drew) = (Phase::new(0), Cell::new(false));
-            let at = Moment { id, n, round: 0, phase, coordinator, parameters: &parameters, coin, request: None, drew };
-            first[id.index()] = Some(machine.init(&input, &at).map_err(stuck)?);
-            init_drew[id.index()] = at.drew.get();
+        let read = |trace: &Trace| value(&trace.source, "input", &trace.header.input, &algorithm.input);
+        let inputs = traces.iter().map(|trace| read(trace.unwrap_or(&all[0]))).collect::<Result<Vec<Datum>, _>>()?;
+        let moment = |id: Pid| {
+            let coin = traces[id.index()].and_then(|t| t.rounds.first().map_or(t.sending.as_ref().and_then(|s| s.coin), |r| r.coin));
+            let (phase, coin, drew) = (Phase::new(0), coin.unwrap_or(false), Cell::new(false));
+            Moment { id, n, round: 0, phase, coordinator, parameters: &parameters, coin, request: None, drew }
+        };
+        let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
+        let mut processes: Vec<(&Datum, &Moment<'_>)> = inputs.iter().zip(&moments).collect();
+        let (mut model, mut outside) = (start(machine, &processes), None);
+        if let (Err(_), Some(absent)) = (&model, traces.iter().position(Option::is_none)) {
+            // `init` refuses a borrowed input. A process without a trace was never heard, so the comparison can do with any state of it.
+            let known = processes[all[0].header.id.index()];
+            (0..n).filter(|p| traces[*p].is_none()).for_each(|p| processes[p] = known);
+            (model, outside) = (start(machine, &processes), Some(Outside::Absent { process: Pid::new(absent), round: 0 }));
         }
-        // A process without a trace was never heard: any state will do for it, since nothing below looks at it.
-        let any = first.iter().flatten().next().cloned().ok_or(ReplayError::Empty)?;
-        let first: Vec<Datum> = first.into_iter().map(|state| state.unwrap_or_else(|| any.clone())).collect();
-        let safety: Vec<usize> = (0..algorithm.specs.len()).filter(|k| algorithm.specs[*k].kind == SpecKind::Safety).collect();
+        let model = model.map_err(stuck)?;
+        let init_drew = moments.iter().map(|at| at.drew.get()).collect();
+        let first: Vec<Datum> = Pid::all(n).map(|p| model.state(p)).collect();
+        let safety = specs_of(machine, &SpecKind::Safety);
         let predicate = |k: &usize| Predicate { name: algorithm.specs[*k].name.clone(), checked: 0, violated: vec![] };
-        let report = Replay {
+        let replay = Replay {
             process_rounds: 0,
             rounds: all.iter().map(|t| t.rounds.len()).max().unwrap_or(0),
             complete_rounds: 0,
@@ -299,187 +147,274 @@ impl<'a> Run<'a> {
             outcomes: all.iter().map(|t| outcome(t, algorithm, &first[t.header.id.index()])).collect::<Result<_, _>>()?,
             predicates: safety.iter().map(predicate).collect(),
         };
-        let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine: Set::new() };
-        Ok(Run { machine, traces, system, safety, before: None, init_drew, report })
+        let last = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine: Set::new() };
+        Ok(Run {
+            machine,
+            model,
+            safety,
+            before: None,
+            completed_before: None,
+            init_drew,
+            halted: vec![None; n],
+            digests: vec![None; n],
+            has_all_states: traces.iter().all(Option::is_some),
+            claims: budget.map(|budget| Claims::new(algorithm, budget, replay.rounds)),
+            found: Findings {
+                replay,
+                compared_states: 0,
+                claims: vec![],
+                outside: outside.filter(|_| budget.is_some()),
+                terminated: None,
+                last,
+            },
+            traces,
+        })
+    }
+
+    /// Evaluates the assumptions and the claims about the first state.
+    fn begin(&mut self) -> Result<(), Stuck> {
+        for p in Pid::all(self.traces.len()) {
+            self.halted[p.index()] = self.model.halted(p)?.then_some(0);
+        }
+        if !self.is_judging() {
+            return Ok(());
+        }
+        let size = Subject::Size(self.traces.len(), &self.found.last.parameters);
+        let parameters = specs_of(self.machine, &SpecKind::Resilience).into_iter().find(|k| self.machine.holds(*k, size) != Ok(true));
+        let inputs = || specs_of(self.machine, &SpecKind::Initial).into_iter().find(|k| self.model.holds(*k) != Ok(true));
+        self.found.outside = parameters.or_else(inputs).map(|k| Outside::Start(self.machine.algorithm().specs[k].name.clone()));
+        if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
+            claims.select(&mut *self.model, 0);
+            claims.evaluate(&*self.model, 0);
+        }
+        Ok(())
+    }
+
+    /// Whether the model is in a state that the claims must hold of, and they were asked for.
+    fn is_judging(&self) -> bool {
+        self.claims.is_some() && self.found.outside.is_none()
+    }
+
+    fn recorded_rounds(&self, p: Pid) -> usize {
+        self.traces[p.index()].map_or(0, |trace| trace.rounds.len())
+    }
+
+    fn is_running(&self, p: Pid) -> bool {
+        self.halted[p.index()].is_none()
     }
 
     fn differ(&mut self, process: Pid, round: usize, what: What, expected: String, found: String) {
-        self.report.mismatch_count += 1;
-        if self.report.mismatches.len() < MAX_MISMATCHES {
-            self.report.mismatches.push(Mismatch { process, round, what, expected, found });
+        let replay = &mut self.found.replay;
+        replay.mismatch_count += 1;
+        if replay.mismatches.len() < MAX_MISMATCHES {
+            replay.mismatches.push(Mismatch { process, round, what, expected, found });
         }
     }
 
-    fn round(&mut self, round: usize) -> Result<(), ReplayError> {
-        let stuck = |why| ReplayError::Stuck { round: Some(round), why };
-        let choice = self.choice(round)?;
-        let halted = self.system.now.iter().map(|state| self.machine.halted(state)).collect::<Result<Vec<bool>, _>>().map_err(stuck)?;
-        let (next, observed) = self.step(&choice, &halted).map_err(stuck)?;
-        for p in choice.acting.iter() {
-            self.compare(*p, &halted, &next, &observed[p.index()]).map_err(stuck)?;
-        }
-        let active = choice.acting.filter(|p| !halted[p.index()]);
-        let silent = halted.iter().filter(|halted| **halted).count();
-        self.report.process_rounds += choice.acting.len();
-        self.report.complete_rounds += usize::from(active.len() + silent == halted.len());
-        let heard: Vec<Set<Pid>> = choice.heard.iter().map(|ho| ho.filter(|q| !halted[q.index()])).collect();
-        let kernel = active.iter().fold(self.system.kernel.clone(), |kernel, p| kernel.intersection(&heard[p.index()]));
-        self.predicates(heard, choice.coins, active).map_err(stuck)?;
-        self.outputs(round, &next);
-        (self.system.now, self.system.round, self.system.kernel) = (next, round + 1, kernel);
-        Ok(())
-    }
-
-    /// The recorded choice of the adversary.
-    fn choice(&self, round: usize) -> Result<Choice, ReplayError> {
-        let n = self.traces.len();
-        let mut choice = Choice { heard: vec![Set::new(); n], coins: vec![false; n], requests: vec![None; n], acting: Set::new() };
-        for trace in self.traces.iter().flatten() {
-            let p = trace.header.id;
-            let given = match (trace.rounds.get(round), &trace.sending) {
-                (Some(record), _) => {
-                    choice.acting.insert(p);
-                    choice.heard[p.index()] = record.heard.iter().map(|(q, _)| *q).collect();
-                    (record.coin, &record.request)
-                }
-                // The round it did not finish: what it sent there may have been heard.
-                (None, Some(sending)) if sending.round == round => (sending.coin, &sending.request),
-                (None, _) => continue,
-            };
-            choice.coins[p.index()] = given.0.unwrap_or(false);
-            let request = given.1.as_deref().map(|text| value(&trace.source, "request", text, &self.machine.algorithm().request));
-            choice.requests[p.index()] = request.transpose()?;
-        }
-        Ok(choice)
-    }
-
-    /// The states one round later, and what every process went through: [`lockstep::observe`](crate::lockstep::observe) on untyped values.
-    fn step(&self, choice: &Choice, halted: &[bool]) -> Result<(Vec<Datum>, Vec<Observed>), Stuck> {
-        let (machine, n, round) = (self.machine, self.traces.len(), self.system.round);
-        let rounds = machine.algorithm().rounds.len();
-        let (k, phase) = (round % rounds, Phase::new(round / rounds));
-        let parameters = &self.system.parameters;
-        let coordinator = machine.coordinator(phase, n, parameters)?;
+    fn round(&mut self, round: usize, recorded: &Recorded<'_>) -> Result<(), Stuck> {
+        let (n, rounds) = (self.traces.len(), self.machine.algorithm().rounds.len());
+        let (k, phase, parameters) = (round % rounds, Phase::new(round / rounds), &self.found.last.parameters.clone());
+        let coordinator = self.machine.coordinator(phase, n, parameters)?;
         let moment = |id: Pid| {
-            let (coin, request) = (choice.coins[id.index()], choice.requests[id.index()].as_ref());
+            let (coin, request) = (recorded.coins[id.index()], recorded.requests[id.index()].as_ref().map(|(_, request)| request));
             Moment { id, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
         };
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
-        // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
-        let is_heard = |q: Pid| !halted[q.index()] && choice.acting.any(|p| choice.heard[p.index()].contains(&q));
-        let send =
-            |q: Pid| if is_heard(q) { machine.send(k, &self.system.now[q.index()], &moments[q.index()]) } else { Ok(Outbox::Silent) };
-        let outboxes = Pid::all(n).map(send).collect::<Result<Vec<_>, _>>()?;
-        let mut next = self.system.now.clone();
-        let mut observed: Vec<Observed> = Pid::all(n).map(|_| Observed::default()).collect();
-        for p in choice.acting.iter().filter(|p| !halted[p.index()]) {
-            let message = |q: &Pid| outboxes[q.index()].message_to(*p).map(|m| (*q, m.clone()));
-            let mailbox: Mailbox<Datum> = choice.heard[p.index()].iter().filter_map(message).collect();
-            let record = &self.traces[p.index()].expect("an acting process has a trace").rounds[round];
-            next[p.index()] = recorded_update(machine, k, &self.system.now[p.index()], &mailbox, &moments[p.index()], record.state)?;
-            let messages = mailbox.iter().map(|(q, m)| Ok((q, machine.digest_message(k, m)?))).collect::<Result<_, _>>()?;
-            observed[p.index()] = Observed { messages, drew_coin: moments[p.index()].drew.get() };
-        }
-        Ok((next, observed))
-    }
-
-    fn compare(&mut self, p: Pid, halted: &[bool], next: &[Datum], observed: &Observed) -> Result<(), Stuck> {
-        let round = self.system.round;
-        let Some(record) = self.traces[p.index()].and_then(|t| t.rounds.get(round)) else { return Ok(()) };
-        for (q, found) in &record.heard {
-            let rounds = self.traces[q.index()].map_or(0, |t| t.rounds.len());
-            let found = format!("{found:016x}");
-            let expected = match observed.messages.iter().find(|(sender, _)| sender == q) {
-                Some(_) if rounds < round => format!("nothing, because the trace of {q} ends before round {rounds}"),
-                Some((_, digest)) => format!("{digest:016x}"),
-                None if halted[q.index()] => format!("nothing, because {q} has halted"),
-                None => format!("nothing, because {q} sends {p} nothing"),
-            };
-            if expected != found {
-                self.differ(p, round, What::Message(*q), expected, found);
-            }
-        }
-        let expected = self.machine.digest_state(&next[p.index()])?;
-        if expected != record.state {
-            self.differ(p, round, What::State, format!("{expected:016x}"), format!("{:016x}", record.state));
-        }
-        let drew = observed.drew_coin || (round == 0 && self.init_drew[p.index()]);
-        if drew && record.coin.is_none() {
-            self.differ(p, round, What::Coin, "a coin, because the algorithm reads it".into(), "none".into());
-        }
-        Ok(())
-    }
-
-    fn predicates(&mut self, heard: Vec<Set<Pid>>, coins: Vec<bool>, active: Set<Pid>) -> Result<(), Stuck> {
-        let system = &self.system;
+        let heard: Vec<Set<Pid>> = recorded.heard.iter().map(|heard| heard.filter(|q| self.is_running(*q))).collect();
         let now = HeardOfData {
             safe: heard.clone(),
             heard,
-            coins,
-            active,
+            coins: recorded.coins.clone(),
+            active: recorded.acting.filter(|p| self.is_running(*p)),
             byzantine: Set::new(),
-            round: system.round,
-            kernel_before: system.kernel.clone(),
-            parameters: system.parameters.clone(),
+            round,
+            kernel_before: self.found.last.kernel.clone(),
+            parameters: parameters.clone(),
         };
-        let all_known = self.traces.iter().all(Option::is_some);
-        let specs = &self.machine.algorithm().specs;
-        for (spec, report) in self.safety.iter().zip(&mut self.report.predicates) {
-            let Some(subject) = Subject::of_round(specs[*spec].speaks, all_known.then_some(system), self.before.as_ref(), &now) else {
-                continue;
-            };
-            report.checked += 1;
-            if !self.machine.holds(*spec, subject)? {
-                report.violated.push(system.round);
-            }
+        self.predicates(&now)?;
+        let halted_in_run = Pid::all(n).filter(|p| self.halted[p.index()].is_some_and(|before| before <= self.recorded_rounds(*p))).count();
+        self.found.replay.complete_rounds += usize::from(now.active.len() + halted_in_run == n);
+        self.found.replay.process_rounds += recorded.acting.len();
+
+        let absent: Vec<Pid> = Pid::all(n).filter(|p| self.is_running(*p) && !now.active.contains(p)).collect();
+        self.complete(k, &now, &absent, &moments);
+        if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
+            claims.select(&mut *self.model, round + 1);
         }
+        let digests = self.send(k, &now, &now.active.iter().copied().collect::<Vec<_>>(), &moments)?;
+        for p in recorded.acting.iter() {
+            self.compare_messages(*p, round, &digests[p.index()]);
+        }
+        for p in recorded.acting.iter() {
+            self.update(k, &moments[p.index()])?;
+        }
+        for p in absent {
+            self.continue_absent(k, &moments[p.index()]);
+        }
+
+        let last = &mut self.found.last;
+        last.kernel.retain(|q| now.active.all(|p| now.heard[p.index()].contains(q)));
+        last.round = round + 1;
+        self.model.advance(&last.kernel);
         self.before = Some(now);
+        if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
+            claims.evaluate(&*self.model, round + 1);
+        }
         Ok(())
     }
 
-    fn outputs(&mut self, round: usize, next: &[Datum]) {
-        for outcome in &mut self.report.outcomes {
-            if round < outcome.rounds {
-                for (name, value, changed) in &mut outcome.outputs {
-                    if let Some(now) = next[outcome.process.index()].field(name).filter(|now| *now != value) {
-                        *value = now.clone();
-                        *changed = Some(round);
-                    }
-                }
+    /// Delivers what `receivers` hear. Returns, for each process, its senders with the digests of their messages.
+    fn send(&mut self, k: usize, sets: &HeardOfData, receivers: &[Pid], moments: &[Moment<'_>]) -> Result<Vec<Vec<(Pid, u64)>>, Stuck> {
+        let mut digests = vec![vec![]; moments.len()];
+        for at in moments {
+            let hearers: Vec<Pid> = receivers.iter().copied().filter(|p| sets.heard[p.index()].contains(&at.id)).collect();
+            // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
+            if !hearers.is_empty() {
+                self.model.send(k, at, &hearers)?.into_iter().for_each(|(p, digest)| digests[p.index()].push((at.id, digest)));
+            }
+        }
+        Ok(digests)
+    }
+
+    fn record(&self, p: Pid, round: usize) -> &'a RoundRecord {
+        &self.traces[p.index()].expect("an acting process has a trace").rounds[round]
+    }
+
+    fn compare_messages(&mut self, p: Pid, round: usize, digests: &[(Pid, u64)]) {
+        for (q, found) in &self.record(p, round).heard {
+            let rounds = self.recorded_rounds(*q);
+            let expected = match digests.iter().find(|(sender, _)| sender == q) {
+                Some(_) if rounds < round => format!("nothing, because the trace of {q} ends before round {rounds}"),
+                Some((_, digest)) if digest == found => continue,
+                Some((_, digest)) => format!("{digest:016x}"),
+                None if !self.is_running(*q) => format!("nothing, because {q} has halted"),
+                None => format!("nothing, because {q} sends {p} nothing"),
+            };
+            self.differ(p, round, What::Message(*q), expected, format!("{found:016x}"));
+        }
+    }
+
+    /// Executes a recorded round of one process, and compares its state.
+    fn update(&mut self, k: usize, at: &Moment<'_>) -> Result<(), Stuck> {
+        let (p, round, record) = (at.id, at.round, self.record(at.id, at.round));
+        let expected = match self.is_running(p) {
+            true => self.step(k, at, record.state)?,
+            false => self.machine.digest_state(&self.model.state(p))?,
+        };
+        let digest = (record.state != NO_DIGEST).then_some(expected);
+        self.found.compared_states += usize::from(digest.is_some());
+        if digest.is_some_and(|expected| expected != record.state) {
+            self.differ(p, round, What::State, format!("{expected:016x}"), format!("{:016x}", record.state));
+        }
+        let drew = at.drew.get() || (round == 0 && self.init_drew[p.index()]);
+        if drew && record.coin.is_none() {
+            self.differ(p, round, What::Coin, "a coin, because the algorithm reads it".into(), "none".into());
+        }
+        // Outputs are converted only where a digest was affordable, and at the end.
+        let previous = std::mem::replace(&mut self.digests[p.index()], digest);
+        let is_last = round + 1 == self.recorded_rounds(p);
+        if is_last || digest.is_some() && digest != previous {
+            self.read_outputs(p, (round == 0 || previous.is_some()).then_some(round));
+        }
+        if is_last {
+            self.found.last.now[p.index()] = self.model.state(p);
+        }
+        Ok(())
+    }
+
+    fn step(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck> {
+        let digest = self.model.update(k, at, recorded)?;
+        self.halted[at.id.index()] = self.model.halted(at.id)?.then_some(at.round + 1);
+        Ok(digest)
+    }
+
+    /// `round` is the round that has changed the outputs of `p` since they were last read, if it can be only one.
+    fn read_outputs(&mut self, p: Pid, round: Option<usize>) {
+        let outcomes = self.found.replay.outcomes.iter_mut().filter(|outcome| outcome.process == p);
+        for (name, value, changed) in outcomes.flat_map(|outcome| &mut outcome.outputs) {
+            if let Some(now) = self.model.output(p, name).filter(|now| now != value) {
+                (*value, *changed) = (now, round);
             }
         }
     }
 
-    /// A forwarded output must be one that some process computed itself.
-    fn finish(mut self) -> Result<Replay, ReplayError> {
-        let known: Vec<(&'static str, Datum)> =
-            self.report.outcomes.iter().flat_map(|o| o.outputs.iter().map(|(name, value, _)| (*name, value.clone()))).collect();
-        for outcome in self.report.outcomes.clone() {
+    /// The value of a safety predicate; `None` if it needs a previous round, and there is none.
+    fn allows(&self, spec: usize, before: Option<&HeardOfData>, now: &HeardOfData) -> Result<Option<bool>, Stuck> {
+        match self.machine.algorithm().specs[spec].speaks {
+            Speaks::StateHeard => self.model.allows(spec, now).map(Some),
+            speaks => Subject::of_round(speaks, None, before, now).map(|subject| self.machine.holds(spec, subject)).transpose(),
+        }
+    }
+
+    fn predicates(&mut self, now: &HeardOfData) -> Result<(), Stuck> {
+        for (k, spec) in self.safety.iter().enumerate() {
+            if !self.has_all_states && self.machine.algorithm().specs[*spec].speaks == Speaks::StateHeard {
+                continue;
+            }
+            let Some(holds) = self.allows(*spec, self.before.as_ref(), now)? else { continue };
+            let report = &mut self.found.replay.predicates[k];
+            report.checked += 1;
+            report.violated.extend((!holds).then_some(now.round));
+        }
+        Ok(())
+    }
+
+    /// Finds heard-of sets for the `absent` processes that the safety predicates allow, and delivers their messages.
+    fn complete(&mut self, k: usize, recorded: &HeardOfData, absent: &[Pid], moments: &[Moment<'_>]) {
+        if !self.is_judging() || absent.is_empty() && self.safety.is_empty() {
+            return;
+        }
+        let running: Set<Pid> = recorded.active.iter().chain(absent).copied().collect();
+        let with = |set: &Set<Pid>, own: bool| {
+            let mut sets = HeardOfData { active: running.clone(), ..recorded.clone() };
+            absent.iter().for_each(|p| sets.heard[p.index()] = set.iter().copied().chain(own.then_some(*p)).collect());
+            sets.safe.clone_from(&sets.heard);
+            sets
+        };
+        // The kernel stays the recorded one, because each candidate contains a recorded heard-of set.
+        let like_others = recorded.active.iter().flat_map(|p| [false, true].map(|own| (&recorded.heard[p.index()], own)));
+        let mut candidates = like_others.chain([(&running, false)]).map(|(set, own)| with(set, own));
+        let is_allowed = |sets: &HeardOfData| {
+            self.safety.iter().all(|spec| matches!(self.allows(*spec, self.completed_before.as_ref(), sets), Ok(None | Some(true))))
+        };
+        let found = candidates.find(is_allowed);
+        // Copies, so that a coin that is read only for these messages is not expected in the recording.
+        let copies = moments.to_vec();
+        self.completed_before = found.filter(|sets| self.send(k, sets, absent, &copies).is_ok());
+        if self.completed_before.is_none() {
+            let round = recorded.round;
+            let violated = self.found.replay.predicates.iter().find(|predicate| predicate.violated.last() == Some(&round));
+            let process = absent.first().copied().unwrap_or(Pid::new(0));
+            let outside = violated.map(|predicate| Outside::Predicate { name: predicate.name.clone(), round });
+            self.found.outside = outside.or(Some(Outside::Absent { process, round }));
+        }
+    }
+
+    /// Executes a round that the process has not recorded.
+    fn continue_absent(&mut self, k: usize, at: &Moment<'_>) {
+        if self.is_judging() && self.step(k, at, NO_DIGEST).is_err() {
+            self.found.outside = Some(Outside::Absent { process: at.id, round: at.round });
+            self.has_all_states = false;
+        }
+    }
+
+    fn finish(mut self) -> Findings {
+        let termination = specs_of(self.machine, &SpecKind::Termination);
+        if self.is_judging() && !termination.is_empty() {
+            self.found.terminated = Some(termination.iter().all(|spec| self.model.holds(*spec) == Ok(true)));
+        }
+        self.found.claims = self.claims.take().map_or_else(Vec::new, Claims::finish);
+        // A forwarded output must be one that some process computed itself.
+        let outcomes = self.found.replay.outcomes.clone();
+        let own = || outcomes.iter().flat_map(|outcome| &outcome.outputs);
+        for outcome in &outcomes {
             for (field, value) in &outcome.forwarded {
-                if !known.iter().any(|(name, own)| name == field && own == value) {
+                if !own().any(|(name, own, _)| name == field && own == value) {
                     let expected = "an output that some process computed in its own rounds".into();
                     self.differ(outcome.process, outcome.rounds, What::Forwarded(field.clone()), expected, value.to_string());
                 }
             }
         }
-        Ok(self.report)
+        self.found
     }
-}
-
-/// What became of a process before its first round.
-fn outcome(trace: &Trace, algorithm: &Algorithm, state: &Datum) -> Result<Outcome, ReplayError> {
-    let outputs: Vec<(&'static str, &Sort)> = algorithm.fields.iter().filter(|f| f.output).map(|f| (f.name, &f.sort)).collect();
-    let fail = |problem| ReplayError::NotAValue { source: trace.source.clone(), what: "output", problem };
-    let forwarded = trace.forwarded.iter().map(|(field, text)| {
-        let sort = outputs.iter().find(|(name, _)| name == field).map(|(_, sort)| *sort);
-        let sort = sort.ok_or_else(|| fail(format!("expected an output field, found `{field}`")))?;
-        Ok((field.clone(), Datum::parse(text, sort).map_err(|e| fail(e.to_string()))?))
-    });
-    Ok(Outcome {
-        process: trace.header.id,
-        rounds: trace.rounds.len(),
-        forwarded: forwarded.collect::<Result<_, ReplayError>>()?,
-        outputs: outputs.into_iter().filter_map(|(name, _)| Some((name, state.field(name)?.clone(), None))).collect(),
-        end: trace.end.clone(),
-    })
 }

@@ -5,6 +5,7 @@ use crate::describe::Source;
 use crate::ir::SpecKind;
 use crate::lockstep::tests::{OneThirdRule, Walk, random};
 use crate::lockstep::{Choice, observe};
+use crate::machine::Native;
 use crate::spec::{IntoSpec, Spec, Specified};
 use crate::value::digest;
 use crate::{Context, HeardOf, Phase, Set, System};
@@ -243,4 +244,34 @@ fn a_recording_goes_on_where_the_process_came_back() {
     let ahead = cut(2) + &Record::Recovered(3).line();
     let error = Trace::parse("p1", &ahead).expect_err("it was never there");
     assert_eq!(error.problem, "expected recovery into one of the rounds 0 to 2, found round 3");
+}
+
+#[test]
+fn typed_and_untyped_states_give_the_same_findings() {
+    let machine = Native::<Walk>::without_text();
+    for seed in 0..40 {
+        let mut traces = parsed(&record(4, 7, seed));
+        traces[0].rounds.iter_mut().take(seed as usize % 3).for_each(|record| record.state ^= 1);
+        let untyped = Replayer::new(&machine).with_claims(Budget::unlimited());
+        assert_eq!(untyped.run(&traces, PRINT), untyped.typed::<Walk>().run(&traces, PRINT), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_round_without_a_digest_needs_format_3_and_is_not_compared() {
+    let traces = parsed(&record(4, 7, 2));
+    let sparse = |trace: &Trace, header: String| {
+        let state = |record: &RoundRecord| if record.round.is_multiple_of(2) { NO_DIGEST } else { record.state };
+        let rounds = trace.rounds.iter().map(|record| Record::Round(RoundRecord { state: state(record), ..record.clone() }));
+        header + &rounds.chain(trace.sending.clone().map(Record::Sending)).map(|record| record.line()).collect::<String>()
+    };
+    let texts: Vec<String> = traces.iter().map(|trace| sparse(trace, trace.header.lines_long_lived())).collect();
+    assert!(texts[0].starts_with("heardof-trace 3 ") && texts[0].contains("round 0 state - coin"), "{}", texts[0]);
+    let machine = Native::<Walk>::without_text();
+    let found = Replayer::new(&machine).typed::<Walk>().run(&parsed(&texts), PRINT).expect("one run");
+    assert_eq!(found.replay.mismatches, []);
+    assert_eq!(found.compared_states, traces.iter().map(|trace| trace.rounds.len() / 2).sum::<usize>());
+    let outputs = |replay: &Replay| replay.outcomes.iter().map(|outcome| outcome.outputs[0].1.clone()).collect::<Vec<_>>();
+    assert_eq!(outputs(&found.replay), outputs(&replay::<Walk>(&traces, PRINT).expect("one run")));
+    refused(&[sparse(&traces[0], traces[0].header.lines())], "x.trace:6: expected a digest of the state in format 2, found none");
 }

@@ -41,6 +41,9 @@ impl<T: Value> super::Sequence for Vec<T> {
     fn length(&self) -> usize {
         self.len()
     }
+    fn suffix(&self, start: usize) -> Option<Datum> {
+        Some(Datum::sequence(self.get(start..)?.iter().map(T::to_datum).collect()))
+    }
     fn visit_element(&self, index: usize, f: &mut dyn FnMut(&dyn Any)) {
         self[index].visit(f);
     }

@@ -26,6 +26,10 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         let sequence = part(ty, "sequence");
         quote!(.or(#sequence(&self.#ident)))
     });
+    let outputs = fields.iter().filter(|f| f.output).map(|StateField { name, ident, ty, .. }| {
+        let suffix = part(ty, "suffix");
+        quote!(#name => #suffix(&self.#ident, _skip),)
+    });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })
@@ -42,6 +46,12 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
                 ::heardof::__private::std::vec![#(#fields),*]
             }
             fn settled(&self) -> bool { #there }
+            fn heardof_output(&self, field: &str, _skip: usize) -> ::heardof::__private::std::option::Option<::heardof::__private::Datum> {
+                match field {
+                    #(#outputs)*
+                    _ => ::heardof::__private::std::option::Option::None,
+                }
+            }
             fn heardof_stream(&self) -> ::heardof::__private::std::option::Option<&dyn ::heardof::__private::Sequence> {
                 ::heardof::__private::std::option::Option::None #(#sequences)*
             }

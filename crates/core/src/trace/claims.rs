@@ -1,0 +1,129 @@
+//! Evaluates properties and invariants on the lock-step states of a replay, within a budget of time.
+//!
+//! Example: Raft's Log Matching takes time quadratic in the log. It is evaluated in every round of a short run, and ever more rarely as the
+//! log grows. [`Claim::evaluated`] says how often.
+
+use super::model::Model;
+use super::report::Claim;
+use crate::ir::{Algorithm, Boundary, Speaks, SpecKind};
+use std::fmt;
+use std::time::Duration;
+
+/// How much time a replay may spend on properties and invariants.
+#[derive(Clone, Copy)]
+pub struct Budget<'a> {
+    per_claim: Duration,
+    clock: &'a dyn Fn() -> Duration,
+}
+
+impl<'a> Budget<'a> {
+    /// Every claim is evaluated in every state to which it applies.
+    pub fn unlimited() -> Budget<'static> {
+        Budget { per_claim: Duration::MAX, clock: &|| Duration::ZERO }
+    }
+    /// Each claim takes about `per_claim` at most, by the monotonic `clock`. Its evaluations are spread over the whole run.
+    pub fn timed(per_claim: Duration, clock: &'a dyn Fn() -> Duration) -> Budget<'a> {
+        Budget { per_claim, clock }
+    }
+}
+
+impl fmt::Debug for Budget<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Budget({:?})", self.per_claim)
+    }
+}
+
+/// The part of its budget that a claim may spend at once. The rest is released round by round.
+const ADVANCE: f64 = 0.25;
+
+struct Account {
+    claim: Claim,
+    spec: usize,
+    is_step: bool,
+    /// Before which rounds of a phase it must hold.
+    applies_before: Vec<bool>,
+    /// Whether it is evaluated in the next state.
+    is_due: bool,
+    spent: Duration,
+    /// The round and the duration of its last evaluation.
+    last: (usize, Duration),
+}
+
+/// The properties and invariants of an algorithm.
+pub(super) struct Claims<'a> {
+    accounts: Vec<Account>,
+    budget: Budget<'a>,
+    /// The length of the run.
+    rounds: usize,
+    /// How long it took to copy the states for the current step.
+    copying: Duration,
+}
+
+impl<'a> Claims<'a> {
+    pub(super) fn new(algorithm: &Algorithm, budget: Budget<'a>, rounds: usize) -> Claims<'a> {
+        let specs = algorithm.specs.iter().enumerate().filter(|(_, text)| matches!(text.kind, SpecKind::Property | SpecKind::Invariant(_)));
+        let accounts = specs.map(|(spec, text)| {
+            let applies = |(k, round): (usize, &crate::ir::Round)| match &text.kind {
+                SpecKind::Invariant(Boundary::Phase) => k == 0,
+                SpecKind::Invariant(Boundary::Before(rounds)) => rounds.contains(&round.name),
+                _ => true,
+            };
+            Account {
+                claim: Claim { name: text.name.clone(), applicable: 0, evaluated: 0, violated: None, stuck: None },
+                spec,
+                is_step: text.speaks == Speaks::Step,
+                applies_before: algorithm.rounds.iter().enumerate().map(applies).collect(),
+                is_due: false,
+                spent: Duration::ZERO,
+                last: (0, Duration::ZERO),
+            }
+        });
+        Claims { accounts: accounts.collect(), budget, rounds, copying: Duration::ZERO }
+    }
+
+    /// Selects the claims for the state after `round` rounds, while `model` is still in the state before.
+    pub(super) fn select(&mut self, model: &mut dyn Model, round: usize) {
+        let released = ADVANCE + (1.0 - ADVANCE) * round as f64 / self.rounds.max(1) as f64;
+        let allowance = self.budget.per_claim.as_secs_f64() * released;
+        for account in &mut self.accounts {
+            // States grow with the rounds at most, and few claims are worse than quadratic in the state.
+            let growth = ((round + 1) as f64 / (account.last.0 + 1) as f64).powi(2);
+            let expected = account.spent.as_secs_f64() + account.last.1.as_secs_f64() * growth;
+            account.is_due = account.applies(round) && expected <= allowance;
+        }
+        if self.accounts.iter().any(|account| account.is_due && account.is_step) {
+            let start = (self.budget.clock)();
+            model.remember();
+            self.copying = (self.budget.clock)().saturating_sub(start);
+        }
+    }
+
+    /// Evaluates the selected claims in the state after `round` rounds.
+    pub(super) fn evaluate(&mut self, model: &dyn Model, round: usize) {
+        for account in self.accounts.iter_mut().filter(|account| account.applies(round)) {
+            account.claim.applicable += 1;
+            if !account.is_due {
+                continue;
+            }
+            let start = (self.budget.clock)();
+            let holds = model.holds(account.spec);
+            let copying = if account.is_step { self.copying } else { Duration::ZERO };
+            account.last = (round, (self.budget.clock)().saturating_sub(start) + copying);
+            account.spent += account.last.1;
+            account.claim.evaluated += 1;
+            if holds != Ok(true) {
+                (account.claim.violated, account.claim.stuck) = (Some(round), holds.err());
+            }
+        }
+    }
+
+    pub(super) fn finish(self) -> Vec<Claim> {
+        self.accounts.into_iter().map(|account| account.claim).collect()
+    }
+}
+
+impl Account {
+    fn applies(&self, round: usize) -> bool {
+        self.claim.violated.is_none() && (round > 0 || !self.is_step) && self.applies_before[round % self.applies_before.len()]
+    }
+}
