@@ -110,6 +110,11 @@ impl RoundClock {
         now >= self.deadline
     }
 
+    /// Whether the deadline passed at least `allowance` ago.
+    pub(crate) fn expired_for(&self, allowance: u64, now: u64) -> bool {
+        now >= self.deadline.saturating_add(allowance)
+    }
+
     pub(crate) fn may_follow(&self, now: u64) -> bool {
         self.follow_at != NEVER && now >= self.follow_at
     }

@@ -17,12 +17,19 @@ pub(crate) struct Kept {
     /// In bytes, by sender.
     of: Vec<usize>,
     share: usize,
+    /// The limit of one sender in one instance.
+    per_instance: usize,
 }
 
 impl Kept {
     /// An empty account for n senders.
     pub(crate) fn new(n: usize) -> Kept {
-        Kept { of: vec![0; n], share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER) }
+        Kept { of: vec![0; n], share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER), per_instance: EARLY_BYTES_PER_SENDER }
+    }
+
+    /// Raises the limits so that a message of this length fits.
+    pub(crate) fn allow(&mut self, bytes: usize) {
+        (self.share, self.per_instance) = (self.share.max(bytes + AROUND), bytes);
     }
 
     /// In bytes, of all senders.
@@ -53,7 +60,7 @@ impl Early {
         let mut dropped = 0;
         while share.len() > EARLY_PER_SENDER
             || kept.of[from.index()] > kept.share
-            || share.values().map(Vec::len).sum::<usize>() > EARLY_BYTES_PER_SENDER
+            || share.values().map(Vec::len).sum::<usize>() > kept.per_instance
         {
             // Stop when this instance has nothing left to drop: messages of other instances are never evicted.
             let Some((_, payload)) = share.pop_last() else { break };

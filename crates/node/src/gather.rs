@@ -54,6 +54,15 @@ impl Gathering {
         due
     }
 
+    /// Whether the interval of hellos has passed. If so, begins the next one.
+    pub(crate) fn is_due(&mut self, now: u64) -> bool {
+        let due = now >= self.hello_at;
+        if due {
+            self.hello_at = now.saturating_add(self.hello_every);
+        }
+        due
+    }
+
     /// Whether the wait ends now. It never ends before [`start`](Gathering::start).
     pub(crate) fn ends(&mut self, now: u64, others_have_started: bool, alone: bool) -> bool {
         let over = now >= self.until && (self.heard_anybody() || alone);

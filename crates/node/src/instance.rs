@@ -8,6 +8,7 @@
 //! | [`calls`] | the calls of the algorithm's `send`, `ready` and `update` |
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
+//! | [`paced`], [`journalled`] | what only a long-lived instance does |
 //!
 //! A node may have tens of thousands of instances. [`Instance`] has the data that most of them need; [`Extra`] is allocated on first use.
 //! A message of the current phase is decoded once, into the mailbox of its round. Mailboxes borrow their memory from the pools of the
@@ -15,12 +16,15 @@
 
 pub(crate) mod calls;
 mod finish;
+mod journalled;
 mod life;
+mod paced;
 mod receive;
 mod recorded;
 mod recovered;
 mod rounds;
 
+pub(crate) use journalled::INCONSISTENT;
 pub use life::Status;
 pub(crate) use recovered::{Ended, Remembered};
 
@@ -68,6 +72,11 @@ pub(crate) struct Extra<P: Process> {
     finished: Vec<bool>,
     remind_at: u64,
     remind_every: u64,
+    offered: paced::Requests<P>,
+    /// When the rest of a long-lived instance ends.
+    wake_at: u64,
+    /// The next round after which the recording of a long-lived instance digests the state.
+    digest_at: u64,
 }
 
 impl<P: Process> Default for Extra<P> {
@@ -84,6 +93,9 @@ impl<P: Process> Default for Extra<P> {
             finished: vec![],
             remind_at: u64::MAX,
             remind_every: 0,
+            offered: paced::Requests::default(),
+            wake_at: u64::MAX,
+            digest_at: 0,
         }
     }
 }
@@ -227,7 +239,7 @@ impl<P: Process> Instance<P> {
             Some(Awaits::Peers) => self.next(turn, false),
             // A recovered instance has read its state from the disk.
             Some(Awaits::Disk) => self.resume(turn, false),
-            Some(Awaits::Messages | Awaits::Turn) | None => return,
+            Some(Awaits::Messages | Awaits::Turn | Awaits::Work) | None => return,
         };
         self.run(turn, asked);
     }
@@ -261,6 +273,7 @@ impl<P: Process> Instance<P> {
             Some(Awaits::Messages) => self.clock.next(now),
             Some(Awaits::Disk) if injected(Bug::SyncExpires) => self.clock.next(now),
             Some(Awaits::Peers | Awaits::Disk) => u64::MAX,
+            Some(Awaits::Work) => self.extra.as_ref().map_or(u64::MAX, |extra| extra.wake_at),
             None => self.reminds_at(),
         }
     }
@@ -281,6 +294,7 @@ impl<P: Process> Instance<P> {
             }
             Some(Awaits::Disk) if injected(Bug::SyncExpires) && self.clock.expired(turn.now) => self.start(turn),
             Some(Awaits::Peers | Awaits::Disk) => {}
+            Some(Awaits::Work) => self.wake(turn),
             None => self.remind(turn),
         }
     }

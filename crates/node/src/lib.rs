@@ -19,6 +19,8 @@
 //! when they receive a message for it: see [`App`]. An instance costs a few hundred bytes, no thread and no system timer. It allocates no
 //! memory once as many instances have finished as are live at once.
 //!
+//! A [long-lived](Node::long_lived) node runs one instance for ever instead, and its costs do not grow with the state.
+//!
 //! Whatever the network does, each process sees an execution of the lock-step model:
 //!
 //! * a message counts only in its round: late ones are dropped, early ones are buffered within [`limits`];
@@ -30,6 +32,7 @@
 //! report it as forwarded, and never write it into their state. This needs agreement and irrevocability of the outputs; processes whose
 //! outputs are not `Option`s never retire that way. The last [`Config::max_finished`] finished instances are remembered.
 
+mod admission;
 mod app;
 mod archive;
 mod clock;
@@ -45,12 +48,17 @@ mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 mod instance;
+mod journal;
+mod large;
 pub mod limits;
+mod long_lived;
 mod monitor;
 mod node;
 mod output;
+mod pacing;
 mod send_queues;
 mod shared;
+mod signal;
 mod slab;
 mod steady;
 pub mod storage;
@@ -63,6 +71,7 @@ pub use config::{Config, ProposeError, RecoverError, StartError, Timing};
 pub use counters::Counters;
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
+pub use long_lived::{Attempt, LongLived, Offer};
 pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};

@@ -53,3 +53,34 @@ pub const MAX_REQUESTS: usize = 1024;
 
 /// How far round time-outs may grow, in multiples of the configured one.
 pub const MAX_BACK_OFF: u64 = 32;
+
+/// The longest encoded message of a node that [allows large ones](crate::Node::allow_large_messages), in bytes. It also bounds the
+/// incomplete messages of one peer together. A longer one stops the instance with an alarm.
+pub const MAX_LARGE_MESSAGE: usize = 1 << 30;
+
+/// How many large messages of one peer may be incomplete at once. Further ones are dropped.
+pub const MAX_TRANSFERS_PER_PEER: usize = 256;
+
+/// How long the transfer of a large message may stall, in nanoseconds, before the message counts as lost.
+pub const TRANSFER_STALL: u64 = 1_000_000_000;
+
+/// [`MAX_ROUNDS_AHEAD`] for a long-lived instance with benign faults, which may have been down for weeks.
+pub(crate) const MAX_ROUNDS_BEHIND: u64 = 1 << 44;
+
+/// After a request, a long-lived instance first rests for the round time-out divided by this. The pause doubles with each phase.
+pub(crate) const SHORTEST_REST_DIVISOR: u64 = 8;
+
+/// The longest pause between two phases of a long-lived instance, in round time-outs.
+pub const LONGEST_REST: u64 = 10;
+
+/// A journal of fewer bytes is not replaced by a checkpoint.
+pub const SHORTEST_JOURNAL: usize = 4096;
+
+/// A journal is replaced by a checkpoint when it is this many times as long as the encoded state.
+pub const JOURNAL_GROWTH: usize = 8;
+
+/// In a recording of a long-lived instance, a state of more bytes is not digested after every round.
+pub(crate) const ALWAYS_DIGESTED: usize = 4096;
+
+/// How many bytes of such a state are digested per round, on average.
+pub(crate) const DIGESTED_PER_ROUND: usize = 256;

@@ -1,9 +1,12 @@
 //! The node of one process: frames in, frames out, many instances.
 
+mod extended;
+mod query;
 mod recover;
 mod settings;
 
 use crate::InstanceId;
+use crate::admission::Admission;
 use crate::app::{App, Join};
 use crate::archive::Archive;
 use crate::decision::Decision;
@@ -18,7 +21,7 @@ use crate::shared::{Doing, Shared};
 use crate::slab::Slab;
 use crate::wheel::Wheel;
 use crate::wire::{Header, Opening, Section, SectionKind, WireError};
-use crate::{Config, Counters, ProposeError, StartError};
+use crate::{Config, ProposeError, StartError};
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::value::digest_bytes;
@@ -76,6 +79,7 @@ pub struct Node<P: Process> {
     alias: Option<u64>,
     opening: Opening,
     gathering: Gathering,
+    admission: Option<Box<Admission>>,
     /// The deadline for sending lingering messages.
     linger_until: u64,
     now: u64,
@@ -120,6 +124,7 @@ impl<P: Process> Node<P> {
             alias: None,
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
+            admission: None,
             shared: Shared::new(config, header),
             linger_until: u64::MAX,
             now: 0,
@@ -131,6 +136,7 @@ impl<P: Process> Node<P> {
     /// peers does not start.
     pub fn handle_start(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
+        self.report_recovery();
         self.gathering.start(now, &self.shared.config.timing);
         self.gather(now, false, app);
     }
@@ -208,6 +214,9 @@ impl<P: Process> Node<P> {
         counters.frames_in += 1;
         self.gathering.heard(sender);
         let mut sections = frame.sections;
+        if self.shared.is_extended() {
+            return self.extended_frame(now, sender, sections, app);
+        }
         if self.gathering.lasts() {
             self.gather(now, !sections.is_empty(), app);
         } else if sections.is_empty() {
@@ -238,6 +247,9 @@ impl<P: Process> Node<P> {
     /// Fires the due timers. Call it at the time that [`poll_timer`](Node::poll_timer) returned; an early call does no harm.
     pub fn handle_timer(&mut self, now: u64, app: &mut dyn App<P>) {
         self.begin(now);
+        if self.shared.is_extended() {
+            self.expire_transfers();
+        }
         if now >= self.linger_until {
             self.hurry();
         }
@@ -263,9 +275,9 @@ impl<P: Process> Node<P> {
     }
 
     /// Queues a request of the application, which the algorithm sees in a later round. Returns false if the queue is full or the instance
-    /// is not live.
+    /// is not live. A long-lived node takes [offers](Node::handle_offer) instead.
     pub fn handle_request(&mut self, instance: InstanceId, request: P::Request) -> bool {
-        let found = self.place_of(instance).map(|place| self.instances.get_mut(place));
+        let found = self.place_of(instance).filter(|_| self.shared.pacing.is_none()).map(|place| self.instances.get_mut(place));
         found.filter(|instance| instance.status() == Status::Running).is_some_and(|instance| instance.request(request))
     }
 
@@ -273,6 +285,9 @@ impl<P: Process> Node<P> {
     /// that.
     pub fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
         self.begin(now);
+        if let Some(journal) = &mut self.shared.journal {
+            return journal.confirm(instance, round);
+        }
         let (mut todo, mut waited) = (self.place_of(instance), false);
         self.guarded(now, app, |node, app| {
             let Some(place) = todo.take() else { return false };
@@ -297,7 +312,7 @@ impl<P: Process> Node<P> {
 
     /// The next output and its instance. Call this until it returns `None` after every `handle_*`, or after a batch of them.
     pub fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        self.shared.outputs.pop_front()
+        self.shared.outputs.pop_front().or_else(|| self.shared.journal.as_mut()?.seal())
     }
 
     /// Overwrites `frame` with the next frame to send, and returns its destination.
@@ -306,6 +321,9 @@ impl<P: Process> Node<P> {
     /// If [`poll_output`](Node::poll_output) has something left: persist before send.
     pub fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         assert!(self.shared.outputs.is_empty(), "persist before send: drain `poll_output` before calling `poll_transmit`");
+        if !self.is_durable() {
+            return None;
+        }
         let Some(to) = self.shared.send_queues.next_frame(frame) else {
             if self.shared.send_queues.lingers() && self.linger_until == u64::MAX {
                 self.linger_until = self.now + self.shared.config.linger;
@@ -339,6 +357,13 @@ impl<P: Process> Node<P> {
 
     /// Sends the hellos that are due, and starts the waiting instances when the wait for peers ends.
     fn gather(&mut self, now: u64, others_have_started: bool, app: &mut dyn App<P>) {
+        if !self.is_admitted() {
+            // No hellos: peers would answer them, and these answers would cause further hellos.
+            if self.gathering.is_due(now) {
+                self.introduce();
+            }
+            return;
+        }
         if self.gathering.says_hello(now) {
             self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
         }
@@ -515,59 +540,6 @@ impl<P: Process> Node<P> {
     #[inline]
     fn place_of(&self, instance: InstanceId) -> Option<u32> {
         self.index.get(instance).filter(|place| place & ARCHIVED == 0)
-    }
-
-    fn find(&self, instance: InstanceId) -> Option<&Instance<P>> {
-        self.place_of(instance).map(|place| self.instances.get(place))
-    }
-
-    fn archived(&self, instance: InstanceId) -> Option<Decision<'_, P>> {
-        self.index.get(instance).filter(|place| place & ARCHIVED != 0).map(|place| self.archive.get(place ^ ARCHIVED))
-    }
-
-    /// What an instance is doing; `None`: it is not known here, or forgotten.
-    pub fn status(&self, instance: InstanceId) -> Option<Status> {
-        self.find(instance).map(Instance::status).or(self.archived(instance).map(|_| Status::Retired))
-    }
-    /// The current round of an instance, or its last one.
-    pub fn round(&self, instance: InstanceId) -> Option<u64> {
-        self.find(instance).map(Instance::round).or(self.archived(instance).map(|decision| decision.round))
-    }
-    /// The local state of an instance. For a retired instance that adopted a decision, this may be the state of the process that sent it.
-    pub fn state(&self, instance: InstanceId) -> Option<&P> {
-        self.find(instance).map(Instance::state).or(self.archived(instance).map(|decision| decision.outputs))
-    }
-    /// How many instances are live.
-    pub fn live(&self) -> usize {
-        self.live
-    }
-    /// How many finished instances are remembered.
-    pub fn remembered(&self) -> usize {
-        self.finished.len() + self.archive.len()
-    }
-    /// The bytes of messages of later phases that all instances store. See [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit.
-    pub fn early_bytes(&self) -> usize {
-        self.shared.early.total()
-    }
-    /// Whether it waits for peers before the first round of its first instances.
-    pub fn is_gathering(&self) -> bool {
-        self.gathering.lasts()
-    }
-    /// Whether a valid frame of another process has come in.
-    pub fn heard_anybody(&self) -> bool {
-        self.gathering.heard_anybody()
-    }
-    /// Whether the instance is helping or retired here, and all other processes have announced that they have finished.
-    pub fn all_finished(&self, instance: InstanceId) -> bool {
-        self.find(instance).is_some_and(|instance| instance.status() == Status::Retired && instance.unfinished().next().is_none())
-    }
-    /// The other processes that have not announced that they have finished an instance: see [`Config::farewell`](crate::Config::farewell).
-    pub fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
-        self.find(instance).map(|instance| instance.unfinished().collect()).unwrap_or_default()
-    }
-    /// The event counters.
-    pub fn counters(&self) -> &Counters {
-        &self.shared.counters
     }
 }
 

@@ -10,9 +10,12 @@
 //! instances share a section, so a thousand acknowledgements need only one.
 
 use crate::injected_bug::{Bug, injected};
-use crate::limits::{MAX_FRAME, MAX_LANE_BYTES, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM};
+use crate::large::{self, Outgoing, WINDOW};
+use crate::limits::{MAX_FRAME, MAX_LANE_BYTES, MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_MESSAGES_PER_FRAME, MAX_ROOM};
+use crate::signal::Signal;
 use crate::wire::{self, CHECKSUM, HEADER, SECTION_HEADER, SectionKind};
 use heardof_core::Pid;
+use std::sync::Arc;
 
 /// How long the sections of a frame may be together, in bytes.
 const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM;
@@ -118,6 +121,12 @@ impl Lane {
         true
     }
 
+    /// Appends the fragments of the window of `message` at `offset`. Returns false if the lane is full.
+    fn put_window(&mut self, kind: SectionKind, instance: u64, round: u64, message: &[u8], offset: usize) -> bool {
+        let mut signals = large::window(kind, message, offset).map(Signal::Fragment);
+        signals.all(|signal| self.put(SectionKind::Here, instance, round, |out| signal.encode(out)) == Ok(true))
+    }
+
     /// The bytes of part `k` and how many instances are in it; parts beyond the last are empty.
     fn part(&self, k: usize) -> (&[u8], usize) {
         if self.is_empty() {
@@ -180,13 +189,57 @@ pub(crate) struct SendQueues {
     parts: (usize, usize),
     /// The checksum has been appended to the shared lane.
     sealed: bool,
+    /// `None` unless large messages are allowed.
+    outgoing: Option<Outgoing>,
 }
 
 impl SendQueues {
     pub(crate) fn new(header: wire::Header, n: usize, greeting: &[u8]) -> SendQueues {
         let (prefix, greeting) = (wire::prefix(&header), wire::said(greeting));
         let (filling, leaving) = (Batch::new(n, &prefix), Batch::new(n, &prefix));
-        SendQueues { me: header.sender, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false }
+        let (me, outgoing) = (header.sender, None);
+        SendQueues { me, n, prefix, greeting, filling, urgent: false, leaving, destination: 0, parts: (0, 0), sealed: false, outgoing }
+    }
+
+    pub(crate) fn allow_large_messages(&mut self) {
+        self.outgoing.get_or_insert_default();
+    }
+
+    /// The length of the longest message.
+    pub(crate) fn limit(&self) -> usize {
+        if self.outgoing.is_some() { MAX_LARGE_MESSAGE } else { MAX_MESSAGE }
+    }
+
+    /// Sends the payload that `put` has left at the end of a lane in fragments, to one peer or to all.
+    #[cold]
+    #[inline(never)]
+    fn fragment(&mut self, to: Option<Pid>, kind: SectionKind, instance: u64, round: u64, length: usize) -> Result<bool, TooLarge> {
+        let Some(outgoing) = self.outgoing.as_mut().filter(|_| length <= MAX_LARGE_MESSAGE) else { return Err(TooLarge(length)) };
+        let lane = to.map_or(&mut self.filling.shared, |to| &mut self.filling.own[to.index()]);
+        let message = Arc::new(lane.bytes.split_off(lane.end + SECTION_HEADER));
+        if length > WINDOW {
+            let receivers = Pid::all(self.n).filter(|q| *q != self.me && to.is_none_or(|to| to == *q));
+            receivers.for_each(|q| outgoing.insert((q, instance, round), kind, &message));
+        }
+        Ok(lane.put_window(kind, instance, round, &message, 0))
+    }
+
+    /// Sends the window of a large message that `to` asks for. Returns false if the lane is full.
+    pub(crate) fn next_window(&mut self, now: u64, to: Pid, instance: u64, round: u64, offset: usize) -> bool {
+        let Some((kind, message)) = self.outgoing.as_mut().and_then(|all| all.more(now, (to, instance, round), offset)) else {
+            return true;
+        };
+        self.hello(to);
+        self.filling.own[to.index()].put_window(kind, instance, round, &message, offset)
+    }
+
+    /// Whether a peer is receiving a large message of this instance.
+    pub(crate) fn is_transferring(&self, instance: u64, now: u64) -> bool {
+        self.outgoing.as_ref().is_some_and(|outgoing| outgoing.is_moving(instance, now))
+    }
+
+    pub(crate) fn expire_transfers(&mut self, now: u64) {
+        self.outgoing.iter_mut().for_each(|outgoing| outgoing.expire(now));
     }
 
     /// Frames get this header from now on.
@@ -216,7 +269,8 @@ impl SendQueues {
         if self.n == 1 {
             return Ok(true);
         }
-        self.filling.shared.put(SectionKind::Message, instance, round, write)
+        let kind = SectionKind::Message;
+        self.filling.shared.put(kind, instance, round, write).or_else(|TooLarge(length)| self.fragment(None, kind, instance, round, length))
     }
 
     /// Whether messages are queued and all of them linger.
@@ -241,7 +295,8 @@ impl SendQueues {
     ) -> Result<bool, TooLarge> {
         self.urgent = true;
         self.filling.mark(to);
-        self.filling.own[to.index()].put(kind, instance, round, write)
+        let put = self.filling.own[to.index()].put(kind, instance, round, write);
+        put.or_else(|TooLarge(length)| self.fragment(Some(to), kind, instance, round, length))
     }
 
     /// Ensures that `to` gets a frame, even one without sections.

@@ -3,8 +3,12 @@
 use crate::InstanceId;
 use crate::clock::Pace;
 use crate::early::Kept;
+use crate::journal::Journal;
+use crate::large::Incoming;
 use crate::limits::ROUNDS_TO_SHARE;
+use crate::pacing::Pacing;
 use crate::send_queues::SendQueues;
+use crate::signal::Signal;
 use crate::wire::{Header, SectionKind};
 use crate::{Config, Counters, Output};
 use heardof_core::context::Coin;
@@ -64,6 +68,11 @@ pub(crate) struct Shared {
     pub(crate) before: Vec<(&'static str, Datum)>,
     /// The part of coins that is the same for all instances.
     coins: u64,
+    /// `None` unless large messages are allowed.
+    pub(crate) incoming: Option<Box<Incoming>>,
+    /// `None` unless the node is long-lived.
+    pub(crate) pacing: Option<Box<Pacing>>,
+    pub(crate) journal: Option<Box<Journal>>,
 }
 
 impl Shared {
@@ -85,6 +94,9 @@ impl Shared {
             heard: vec![],
             before: vec![],
             coins: Coin::scramble(config.seed),
+            incoming: None,
+            pacing: None,
+            journal: None,
             config,
         }
     }
@@ -113,6 +125,23 @@ impl Shared {
     pub(crate) fn send(&mut self, to: Pid, kind: SectionKind, instance: InstanceId, round: u64, payload: &[u8]) {
         let sent = self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
         self.counters.lane_full += u64::from(sent != Ok(true));
+    }
+
+    /// Queues a signal for `to`.
+    pub(crate) fn signal(&mut self, to: Pid, instance: InstanceId, round: u64, signal: Signal<'_>) {
+        let sent = self.send_queues.send(to, SectionKind::Here, instance, round, |out| signal.encode(out));
+        self.counters.lane_full += u64::from(sent != Ok(true));
+    }
+
+    /// Whether the node uses signals. Every feature that needs them also allows large messages.
+    #[inline(always)]
+    pub(crate) fn is_extended(&self) -> bool {
+        self.incoming.is_some()
+    }
+
+    /// Derives coins from the seed of an earlier incarnation.
+    pub(crate) fn reseed(&mut self, seed: u64) {
+        (self.config.seed, self.coins) = (seed, Coin::scramble(seed));
     }
 
     /// The other processes.

@@ -76,6 +76,8 @@ pub(crate) enum Asks {
     Unheard,
     /// All: a round of the previous phase ended before enough processes were heard.
     Everybody,
+    /// None, and the messages of the round are lost on purpose, because it is skipped or executed again.
+    Muted,
 }
 
 impl<P: Process> Enter<'_, P> {
@@ -107,7 +109,15 @@ impl<P: Process> Enter<'_, P> {
 
     #[cold]
     #[inline(never)]
-    fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
+    fn ask<M: Clone>(&mut self, outbox: &mut Outbox<M>) {
+        if self.asks == Asks::Muted {
+            let me = self.ctx.id();
+            *outbox = match std::mem::replace(outbox, Outbox::Silent) {
+                Outbox::Broadcast(message) => Outbox::To(me, message),
+                other => other.message_to(me).map_or(Outbox::Silent, |message| Outbox::To(me, message.clone())),
+            };
+            return;
+        }
         let mut unheard = std::mem::take(&mut self.shared.unheard);
         if self.asks == Asks::Everybody {
             unheard.clear();
@@ -126,10 +136,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
 
     #[inline(always)]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
-        let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
-        if self.asks != Asks::Nobody {
-            self.ask(&outbox);
-        }
+        let mut outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
         if R::may_block() {
             let history = &mut self.extra.get_or_insert_default().history;
             let memory = Cell::new(std::mem::take(&mut self.shared.scratch));
@@ -146,6 +153,9 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
             if history.len() > HISTORY_ROUNDS {
                 history.pop_front();
             }
+        }
+        if self.asks != Asks::Nobody {
+            self.ask(&mut outbox);
         }
         match outbox {
             Outbox::Silent => {}

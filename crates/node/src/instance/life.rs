@@ -49,6 +49,8 @@ pub(super) enum Awaits {
     Peers,
     /// Its state has to be durable before the next round.
     Disk,
+    /// A long-lived instance rests before a phase, until it has a reason to begin it.
+    Work,
 }
 
 impl Life {

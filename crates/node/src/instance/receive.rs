@@ -4,7 +4,8 @@ use super::calls::{Asked, Hear, Heard, Senders};
 use super::life::Life;
 use super::{Instance, Turn};
 use crate::injected_bug::{Bug, injected};
-use crate::limits::MAX_ROUNDS_AHEAD;
+use crate::limits::{MAX_ROUNDS_AHEAD, MAX_ROUNDS_BEHIND};
+use crate::shared::Shared;
 use crate::wire::{Section, SectionKind};
 use heardof_core::Pid;
 use heardof_core::process::{Process, Rounds};
@@ -23,7 +24,7 @@ impl<P: Process> Instance<P> {
             (_, SectionKind::Decision) => self.receive_decision(turn, from, section.payload),
             (_, SectionKind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
             (_, kind) => {
-                if section.round > self.round && section.round - self.round > MAX_ROUNDS_AHEAD {
+                if !self.is_within_reach(turn.shared, section.round) {
                     turn.shared.counters.messages_too_far_ahead += 1;
                 } else {
                     self.other(turn, from, kind, section);
@@ -31,6 +32,12 @@ impl<P: Process> Instance<P> {
             }
         }
         true
+    }
+
+    /// Whether the instance would catch up to `round`.
+    pub(super) fn is_within_reach(&self, shared: &Shared, round: u64) -> bool {
+        let limit = if shared.pacing.is_some() && self.faulty == 0 { MAX_ROUNDS_BEHIND } else { MAX_ROUNDS_AHEAD };
+        round.saturating_sub(self.round) <= limit
     }
 
     /// Communication closure: a message counts in its round alone.
@@ -116,7 +123,7 @@ impl<P: Process> Instance<P> {
 
     /// Notes that `from` has reached `round`. Returns whether that may let this process leave its round.
     #[inline]
-    fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
+    pub(super) fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
         let tracked = self.extra.as_ref().is_some_and(|extra| !extra.reached.is_empty());
         if self.faulty == 0 && !tracked {
             // One witness is enough, and the rounds of individual processes are not tracked.

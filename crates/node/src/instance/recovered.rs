@@ -133,18 +133,22 @@ impl<P: Process> Instance<P> {
     /// Encodes the record for [`Remembered::read`], before the current round is entered.
     pub(super) fn remember(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(128);
-        self.ctx.parameters().encode(&mut out);
-        self.ctx.peek().encode(&mut out);
-        self.ctx.peek_request().cloned().encode(&mut out);
-        self.state.encode(&mut out);
+        self.remember_in(&mut out);
+        out
+    }
+
+    pub(super) fn remember_in(&self, out: &mut Vec<u8>) {
+        self.ctx.parameters().encode(out);
+        self.ctx.peek().encode(out);
+        self.ctx.peek_request().cloned().encode(out);
+        self.state.encode(out);
         let history = self.extra.iter().flat_map(|extra| &extra.history);
         const { assert!(HISTORY_ROUNDS <= u8::MAX as usize) };
         out.push(history.clone().count() as u8);
         for (round, outbox) in history {
-            round.encode(&mut out);
-            write_outbox(outbox, &mut out);
+            round.encode(out);
+            write_outbox(outbox, out);
         }
-        out
     }
 
     /// Makes the instance wait before `round`, as it did when its record became durable.
@@ -157,7 +161,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    /// Sets the first round of an instance that has not entered one yet.
+    /// Sets the round that the instance enters next.
     pub(crate) fn skip_to(&mut self, round: u64) {
         (self.round, self.k) = (round, (round % P::Rounds::len() as u64) as u8);
     }

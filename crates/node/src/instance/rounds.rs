@@ -14,7 +14,7 @@ use super::life::{Awaits, Life};
 use super::{Instance, Turn};
 use crate::clock::patience;
 use crate::injected_bug::{Bug, injected};
-use crate::limits::{MAX_MESSAGE, ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
+use crate::limits::{ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
 use crate::output::{Alarm, Output};
 use crate::send_queues::TooLarge;
 use crate::shared::Doing;
@@ -66,7 +66,26 @@ impl<P: Process> Instance<P> {
         {
             return None;
         }
-        if self.clock.expired(turn.now) && !injected(Bug::DeadlineIgnored) {
+        if turn.shared.is_extended() {
+            return self.why_leave_extended(turn);
+        }
+        self.why_stop_waiting(turn, self.clock.expired(turn.now))
+    }
+
+    /// The same for a node with shortcuts or large messages.
+    #[inline(never)]
+    fn why_leave_extended(&mut self, turn: &mut Turn<'_, P>) -> Option<Why> {
+        let (now, incoming) = (turn.now, turn.shared.incoming.as_ref()?);
+        if incoming.is_moving(self.id, self.round, now) {
+            return None;
+        }
+        let expired = self.clock.expired_for(incoming.allowance(now), now) && !turn.shared.send_queues.is_transferring(self.id, now);
+        self.shortcut(turn).or_else(|| self.why_stop_waiting(turn, expired))
+    }
+
+    #[inline(always)]
+    fn why_stop_waiting(&self, turn: &Turn<'_, P>, expired: bool) -> Option<Why> {
+        if expired && !injected(Bug::DeadlineIgnored) {
             return Some(Why::Deadline);
         }
         // There is no grace period if another process is two or more rounds ahead.
@@ -78,6 +97,10 @@ impl<P: Process> Instance<P> {
     /// inside the loop the compiler would optimise for many.
     #[inline(never)]
     fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        let is_paced = turn.shared.pacing.is_some();
+        if is_paced {
+            self.journal_round(turn);
+        }
         let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
         if !P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave) {
             turn.shared.counters.left_below_ready += 1;
@@ -91,10 +114,23 @@ impl<P: Process> Instance<P> {
         if turn.shared.config.tell {
             self.changes(turn.shared);
         }
+        if is_paced {
+            return self.next_paced(turn, why);
+        }
         self.round += 1;
         // There are at most eight rounds in a phase.
         self.k = if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
         self.next(turn, why == Why::Deadline)
+    }
+
+    /// Between two rounds of a long-lived instance.
+    #[inline(never)]
+    fn next_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        self.journal_update(turn.shared);
+        self.account(turn.shared, why);
+        self.skip_to(self.round + 1);
+        self.checkpoint(turn.shared);
+        self.resume(turn, why == Why::Deadline)
     }
 
     /// Between two rounds: the state is made durable before anything is sent that depends on it.
@@ -174,7 +210,10 @@ impl<P: Process> Instance<P> {
             self.retire(turn, End::Halted(self.round as usize));
             return None;
         }
-        if !turn.shared.config.park {
+        let mut paced = None;
+        if turn.shared.pacing.is_some() {
+            paced = Some(self.prepare(turn, by_deadline)?);
+        } else if !turn.shared.config.park {
             self.advance_context(turn);
         }
         // An instance that does not retire when decided may run for ever, so its round number must not raise the time-out.
@@ -183,16 +222,20 @@ impl<P: Process> Instance<P> {
         if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }
-        let asks = match by_deadline {
+        let asks = match (paced, by_deadline) {
+            (Some(asks), _) => asks,
             // Rounds that wait for no message end at once and may send nothing. Without this request, two processes could begin every phase
             // one time-out apart for ever.
             _ if self.k == 0 && self.clock.take_cut_short() => Asks::Everybody,
-            true => Asks::Unheard,
-            false => Asks::Nobody,
+            (None, true) => Asks::Unheard,
+            (None, false) => Asks::Nobody,
         };
         let Instance { id, round, state, ctx, extra, .. } = self;
         let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks };
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
+        if paced.is_some() {
+            self.journal_entry(turn.shared);
+        }
         if turn.shared.config.tell {
             turn.shared.emit(self.id, Output::Entered { round: self.round });
         }
@@ -205,7 +248,7 @@ impl<P: Process> Instance<P> {
         match asked {
             Ok(asked) => Some(asked),
             Err(TooLarge(bytes)) => {
-                self.stop(turn, Alarm::MessageTooLarge { round: self.round, bytes, limit: MAX_MESSAGE });
+                self.stop(turn, Alarm::MessageTooLarge { round: self.round, bytes, limit: turn.shared.send_queues.limit() });
                 None
             }
         }
@@ -213,7 +256,7 @@ impl<P: Process> Instance<P> {
 
     /// Updates the context (phase, coordinator, coin, request) for each round after the first.
     #[inline(always)]
-    fn advance_context(&mut self, turn: &mut Turn<'_, P>) {
+    pub(super) fn advance_context(&mut self, turn: &mut Turn<'_, P>) {
         if self.round == 0 {
             return;
         }

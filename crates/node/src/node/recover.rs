@@ -1,16 +1,18 @@
 //! Recovery of instances after a crash.
 
+use super::extended::{ADMITTED, LONG_LIVED};
 use super::{InstanceId, Node, Start};
 use crate::app::App;
 use crate::injected_bug::{Bug, injected};
-use crate::instance::{Ended, Initial, Remembered};
+use crate::instance::{Ended, INCONSISTENT, Initial, Instance, Remembered, Status, Turn};
+use crate::journal::MAGIC;
 use crate::limits::MAX_ROUND;
-use crate::output::Output;
+use crate::output::{Alarm, Output};
 use crate::storage::Entry;
 use crate::{ProposeError, RecoverError};
 use heardof_core::process::Process;
 use heardof_core::trace::Record;
-use heardof_core::value::DecodeError;
+use heardof_core::value::{DecodeError, Value};
 
 /// The decoded log entry of an instance.
 enum Stored<P: Process> {
@@ -26,6 +28,82 @@ impl<P: Process> Node<P> {
     /// # Errors
     /// If the instance cannot be restored. The process must then not take part, because it could contradict its earlier messages.
     pub fn recover(&mut self, instance: InstanceId, entry: &Entry, app: &mut dyn App<P>) -> Result<(), RecoverError> {
+        if let Some(admission) = &mut self.admission {
+            admission.recovered();
+            if instance == ADMITTED {
+                return Ok(());
+            }
+        }
+        if self.shared.pacing.is_some() { self.recover_journal(instance, entry, app) } else { self.recover_record(instance, entry, app) }
+    }
+
+    /// Restores the long-lived instance from a checkpoint, or executes the rounds of a later entry.
+    fn recover_journal(&mut self, key: InstanceId, entry: &Entry, app: &mut dyn App<P>) -> Result<(), RecoverError> {
+        let malformed = |why| RecoverError::Malformed { instance: key, why };
+        let (round, mut rest) = match entry {
+            Entry::State { round, bytes } if bytes.starts_with(&MAGIC) => (*round, &bytes[MAGIC.len()..]),
+            // The record of a node without a journal. The first checkpoint replaces it after one round.
+            _ if key == LONG_LIVED => {
+                self.recover_record(key, entry, app)?;
+                self.place_of(key).into_iter().for_each(|place| self.instances.get_mut(place).resume_record());
+                return Ok(());
+            }
+            _ => return Err(malformed(INCONSISTENT)),
+        };
+        let generation = u64::decode(&mut rest).map_err(malformed)?;
+        let current_round = self.round(LONG_LIVED);
+        let journal = self.shared.journal.as_mut().ok_or(malformed(INCONSISTENT))?;
+        if key == 0 {
+            (journal.generation, journal.state_size) = (generation, rest.len());
+            let (seed, init_drew_coin) = Value::decode(&mut rest).map_err(malformed)?;
+            self.shared.reseed(seed);
+            self.recover_record(LONG_LIVED, &Entry::State { round, bytes: rest.to_vec() }, app)?;
+            return self.redo(key, app, |instance, turn| {
+                instance.resume_checkpoint(turn, init_drew_coin);
+                Ok(())
+            });
+        }
+        if generation < journal.generation {
+            return Ok(());
+        }
+        if (generation, key, Some(round)) != (journal.generation, journal.last_key + 1, current_round) {
+            return Err(malformed(INCONSISTENT));
+        }
+        journal.last_key = key;
+        journal.length += rest.len();
+        self.redo(key, app, |instance, turn| instance.redo(turn, rest))
+    }
+
+    /// Runs `work` on the long-lived instance. A panic of the algorithm is an error.
+    fn redo(
+        &mut self,
+        key: InstanceId,
+        app: &mut dyn App<P>,
+        work: impl FnOnce(&mut Instance<P>, &mut Turn<'_, P>) -> Result<(), DecodeError>,
+    ) -> Result<(), RecoverError> {
+        let (mut todo, mut result) = (self.place_of(LONG_LIVED).map(|place| (place, work)), Err(INCONSISTENT));
+        self.guarded(self.now, app, |node, app| {
+            let Some((place, work)) = todo.take() else { return false };
+            node.event(node.now, place, app, |instance, turn| result = work(instance, turn));
+            false
+        });
+        if self.status(LONG_LIVED) == Some(Status::Stopped)
+            && let Some((_, Output::Alarm(Alarm::Panic { what, .. }))) = self.shared.outputs.pop_back()
+        {
+            return Err(RecoverError::Panic { instance: LONG_LIVED, what });
+        }
+        result.map_err(|why| RecoverError::Malformed { instance: key, why })
+    }
+
+    /// Tells the recording in which round a long-lived instance continues. That is known only after the last entry.
+    pub(super) fn report_recovery(&mut self) {
+        let is_recorded = self.shared.pacing.is_some() && self.shared.config.record && self.shared.counters.recovered > 0;
+        if let Some(round) = self.round(LONG_LIVED).filter(|_| is_recorded && self.status(LONG_LIVED) == Some(Status::Running)) {
+            self.shared.emit(LONG_LIVED, Output::Record(Record::Recovered(round as usize)));
+        }
+    }
+
+    fn recover_record(&mut self, instance: InstanceId, entry: &Entry, app: &mut dyn App<P>) -> Result<(), RecoverError> {
         if self.index.get(instance).is_some() {
             return Err(RecoverError::Known { instance });
         }
@@ -45,7 +123,7 @@ impl<P: Process> Node<P> {
                     let (initial, history) = Initial::recovered(&mut node.shared, round, remembered);
                     let place = node.place(instance, initial);
                     node.instances.get_mut(place).recover_into(round, history);
-                    if node.shared.config.record {
+                    if node.shared.config.record && node.shared.pacing.is_none() {
                         node.shared.emit(instance, Output::Record(Record::Recovered(round as usize)));
                     }
                     node.waiting.push(place);

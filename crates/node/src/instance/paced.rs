@@ -1,0 +1,192 @@
+//! The rounds of a long-lived instance: it rests and skips phases as [`Pacing`] decides, and offers the application's request until the
+//! algorithm reads it. For example, Raft's p1 keeps a request through the terms of p2 and p0.
+
+use super::calls::{Asks, Miss, Why};
+use super::life::Awaits;
+use super::{Instance, Turn};
+use crate::long_lived::{Attempt, Offer};
+use crate::pacing::{NextPhase, Pacing, Pass};
+use crate::shared::{Doing, Shared};
+use crate::signal::Signal;
+use crate::wire::{Section, SectionKind};
+use heardof_core::process::{Process, Rounds};
+use heardof_core::{Phase, Pid};
+
+/// The requests of a long-lived instance.
+pub(super) struct Requests<P: Process> {
+    offer: Option<P::Request>,
+    /// The context has a copy of `offer`, and not of an earlier one.
+    is_in_context: bool,
+    /// The request with which the current round was entered before a crash. Its messages must be the same again.
+    pub(super) resumed: Option<Option<P::Request>>,
+    /// The recording has the request of the current round.
+    pub(super) is_recorded: bool,
+}
+
+impl<P: Process> Default for Requests<P> {
+    fn default() -> Self {
+        Requests { offer: None, is_in_context: false, resumed: None, is_recorded: false }
+    }
+}
+
+fn pacing(shared: &mut Shared) -> &mut Pacing {
+    shared.pacing.as_mut().expect("only a long-lived instance is paced")
+}
+
+impl<P: Process> Instance<P> {
+    pub(super) fn requests(&mut self) -> &mut Requests<P> {
+        &mut self.extra.get_or_insert_default().offered
+    }
+
+    pub(crate) fn rests(&self) -> bool {
+        self.life.awaits() == Some(Awaits::Work)
+    }
+
+    /// Whether a peer is in a later phase.
+    fn is_behind(&self) -> bool {
+        self.lead >= self.round - u64::from(self.k) + P::Rounds::len() as u64
+    }
+
+    /// Prepares the next round, and returns whom it tells about it. `None`: the instance rests.
+    #[inline(never)]
+    pub(super) fn prepare(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asks> {
+        if self.faulty > 0 {
+            // A faulty process could claim every phase, or answer probes and nothing else.
+            pacing(turn.shared).settings.shortcuts = crate::long_lived::Shortcuts::None;
+        }
+        if let Some(request) = self.requests().resumed.take() {
+            self.ctx.ask(request);
+            return Some(Asks::Everybody);
+        }
+        if self.round == 0 {
+            self.checkpoint(turn.shared);
+        }
+        self.advance_context(turn);
+        if self.k == 0 {
+            let next = NextPhase { first_round: self.round, coordinator: self.ctx.coordinator(), is_over: self.is_behind() };
+            pacing(turn.shared).begin(turn.now, &next);
+        }
+        let asks = match pacing(turn.shared).pass {
+            Pass::Rest => {
+                self.life.wait_for(Awaits::Work);
+                self.extra.get_or_insert_default().wake_at = pacing(turn.shared).wake_at;
+                return None;
+            }
+            Pass::Skip => return Some(Asks::Muted),
+            Pass::Lead if self.k == 0 => Asks::Everybody,
+            Pass::Lead | Pass::Join if by_deadline => Asks::Unheard,
+            Pass::Lead | Pass::Join => Asks::Nobody,
+        };
+        let requests = self.requests();
+        requests.is_in_context = true;
+        let offer = requests.offer.clone();
+        self.ctx.ask(offer);
+        self.claim(turn);
+        if self.k == 0 && pacing(turn.shared).probes(turn.now) {
+            for q in turn.shared.others() {
+                if pacing(turn.shared).suspects(q) {
+                    turn.shared.signal(q, self.id, self.round, Signal::Probe);
+                }
+            }
+        }
+        Some(asks)
+    }
+
+    /// Tells the others not to skip the next phase of this process, if its request has to wait for that.
+    fn claim(&mut self, turn: &mut Turn<'_, P>) {
+        if self.ctx.is_coordinator() || !pacing(turn.shared).needs_claim(self.round) {
+            return;
+        }
+        let (me, n, now) = (self.ctx.id(), self.ctx.n(), self.ctx.phase().number());
+        let is_own = |phase: &usize| P::coordinator(Phase::new(*phase), n, self.ctx.parameters()) == me;
+        if let Some(phase) = turn.shared.run(Doing::Coordinator, || (now + 1..=now + n).find(is_own)) {
+            let first_round = (phase * P::Rounds::len()) as u64;
+            pacing(turn.shared).claim(me, first_round);
+            turn.shared.others().for_each(|q| turn.shared.signal(q, self.id, first_round, Signal::Claim));
+        }
+    }
+
+    /// Whether the round ends although `ready` waits and its deadline has not passed.
+    pub(super) fn shortcut(&mut self, turn: &mut Turn<'_, P>) -> Option<Why> {
+        let paced = turn.shared.pacing.as_ref()?;
+        if paced.pass == Pass::Skip || paced.gives_up_on(self.ctx.coordinator()) {
+            return Some(Why::CatchUp);
+        }
+        if !paced.has_suspects() {
+            return None;
+        }
+        P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, Miss(turn.shared));
+        let paced = turn.shared.pacing.as_ref()?;
+        turn.shared.unheard.iter().all(|q| paced.suspects(*q)).then_some(Why::Enough)
+    }
+
+    /// After `update`: settles the request, and probes the processes that were missing at the deadline.
+    #[inline(never)]
+    pub(super) fn account(&mut self, shared: &mut Shared, why: Why) {
+        let is_current = std::mem::take(&mut self.requests().is_in_context);
+        if self.ctx.consumed_request().is_some() {
+            pacing(shared).request_read(self.ctx.coordinator());
+            if is_current {
+                self.requests().offer = None;
+                pacing(shared).offer = Offer::Read { round: self.round };
+            }
+        }
+        if why == Why::Deadline && pacing(shared).has_shortcuts() {
+            for q in shared.unheard.clone() {
+                pacing(shared).missed(q);
+                shared.signal(q, self.id, self.round, Signal::Probe);
+            }
+        }
+    }
+
+    /// Replaces the request.
+    pub(crate) fn offer(&mut self, turn: &mut Turn<'_, P>, request: Option<P::Request>, attempt: Attempt) {
+        pacing(turn.shared).set_offer(turn.now, if request.is_some() { Offer::Waiting } else { Offer::Empty }, attempt);
+        let requests = self.requests();
+        (requests.offer, requests.is_in_context) = (request, false);
+        if self.rests() {
+            self.wake(turn);
+        } else if self.life.is_in_round() && pacing(turn.shared).pass != Pass::Skip {
+            self.claim(turn);
+        }
+    }
+
+    /// Lets a resting instance decide again.
+    pub(super) fn wake(&mut self, turn: &mut Turn<'_, P>) {
+        let asked = self.resume(turn, false);
+        self.run(turn, asked);
+    }
+
+    /// After a frame: the instance may have a reason to wake, or may have heard all processes that it does not suspect.
+    pub(crate) fn review(&mut self, turn: &mut Turn<'_, P>) {
+        if self.rests() {
+            self.wake(turn);
+        } else if self.life.is_in_round() && (pacing(turn.shared).has_suspects() || self.lead > self.round) {
+            let asked = self.ask(turn);
+            self.run(turn, Some(asked));
+        }
+    }
+
+    /// Notes a section of the rounds, before it is handled.
+    pub(crate) fn observe(&self, shared: &mut Shared, from: Pid, section: &Section<'_>) {
+        if section.kind == SectionKind::Decision || !self.is_within_reach(shared, section.round) {
+            return;
+        }
+        pacing(shared).peer_entered(section.round);
+        // A resting instance sends nothing else from which the peer could learn that it is behind.
+        if self.rests() && section.round + P::Rounds::len() as u64 <= self.round {
+            shared.signal(from, self.id, self.round, Signal::Position);
+        }
+    }
+
+    /// Handles a `Probe` or a `Position`.
+    pub(crate) fn positioned(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64, signal: Signal<'_>) {
+        if self.is_within_reach(turn.shared, round) {
+            self.note(turn, from, round);
+        }
+        // While it catches up, the others need not wait for it.
+        if signal == Signal::Probe && !self.is_behind() {
+            turn.shared.signal(from, self.id, self.round, Signal::Position);
+        }
+    }
+}

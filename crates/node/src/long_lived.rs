@@ -1,0 +1,81 @@
+//! The settings of a node that runs one instance for ever, and the states of its request.
+//!
+//! For example, `Node::long_lived(config, LongLived::of(&describe::<Raft<u64>>()?))` runs Raft.
+
+use heardof_core::ir::typed::{Constructor, Effects, Typed};
+use heardof_core::ir::{Algorithm, SpecKind};
+
+/// How a node runs a long-lived algorithm: see [`Node::long_lived`](crate::Node::long_lived). No setting affects safety, because each
+/// only changes which messages are heard.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct LongLived {
+    pub(crate) shortcuts: Shortcuts,
+    pub(crate) rests: bool,
+    pub(crate) checks_amnesia: bool,
+}
+
+/// How rounds may end before their deadline although `ready` waits.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Shortcuts {
+    /// Not at all: the algorithm relies on large heard-of sets.
+    None,
+    /// When only suspected processes are missing.
+    Rounds,
+    /// Also whole phases whose coordinator is suspected or has no request.
+    Phases,
+}
+
+impl LongLived {
+    /// The settings for this algorithm.
+    pub fn of(algorithm: &Algorithm) -> LongLived {
+        let assumes = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
+        let shortcuts = Typed::new(algorithm).map_or(Shortcuts::None, |typed| {
+            let waits = |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
+            if assumes || waits(Constructor::Block) || waits(Constructor::Sync) {
+                Shortcuts::None
+            } else if typed.visibly_has(typed.round_functions(), Effects::COORDINATOR) {
+                Shortcuts::Phases
+            } else {
+                Shortcuts::Rounds
+            }
+        });
+        LongLived { shortcuts, rests: true, checks_amnesia: false }
+    }
+
+    /// Begins each phase at once, also without a request.
+    #[must_use]
+    pub fn without_rest(self) -> LongLived {
+        LongLived { rests: false, ..self }
+    }
+
+    /// See [`Node::check_amnesia`](crate::Node::check_amnesia).
+    #[must_use]
+    pub fn with_amnesia_check(self) -> LongLived {
+        LongLived { checks_amnesia: true, ..self }
+    }
+}
+
+/// Whether the algorithm has read a request before, without the effect that the application waits for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Attempt {
+    /// No: the node hurries.
+    First,
+    /// Yes: the node gives other coordinators their turn, and slows down if that does not help.
+    Retry,
+}
+
+/// What became of the last request of [`Node::handle_offer`](crate::Node::handle_offer).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Offer {
+    /// There is none.
+    Empty,
+    /// The algorithm has not read it in a completed round.
+    Waiting,
+    /// The algorithm has read it.
+    Read {
+        /// In this round, which is over.
+        round: u64,
+    },
+}

@@ -1,0 +1,237 @@
+//! What a node does only on demand: one long-lived instance, large messages, and the check for lost state. Each needs
+//! [signals](crate::signal), so the frames of such a node take the path here.
+
+use super::Node;
+use crate::admission::Admission;
+use crate::app::App;
+use crate::journal::Journal;
+use crate::large::{Incoming, Received, WINDOW};
+use crate::limits::MAX_LARGE_MESSAGE;
+use crate::long_lived::{Attempt, LongLived, Offer};
+use crate::output::Output;
+use crate::pacing::Pacing;
+use crate::signal::{Fragment, Signal};
+use crate::wire::{Section, SectionKind, Sections};
+use crate::{Config, InstanceId, StartError};
+use heardof_core::Pid;
+use heardof_core::context::Coin;
+use heardof_core::process::Process;
+
+/// The instance of a long-lived node.
+pub(super) const LONG_LIVED: InstanceId = 0;
+/// The key of the record that marks a log as that of an admitted process.
+pub(super) const ADMITTED: InstanceId = InstanceId::MAX;
+
+impl<P: Process> Node<P> {
+    /// A node for one instance, number 0, that never retires. Start it with [`handle_propose`](Node::handle_propose), or
+    /// [`recover`](Node::recover) every stored entry in the order of keys.
+    ///
+    /// - Between phases it rests, unless it has a [request](Node::handle_offer), a peer has begun the phase, or its pause ends.
+    /// - It does not wait for processes that are silent, and skips their phases, where the algorithm allows that.
+    /// - With [`Config::park`] it keeps a journal. [`Output::Persist`] then has a key in the place of the instance, and no frame leaves
+    ///   until [`handle_durable`](Node::handle_durable) has confirmed all keys.
+    /// - Its messages may be [large](Node::allow_large_messages).
+    pub fn long_lived(config: Config, settings: LongLived) -> Result<Self, StartError> {
+        let (me, n, round_timeout, is_durable) = (config.me, config.n, config.timing.round_timeout, config.park);
+        let config = Config { retire_when_decided: false, passes_on: false, farewell: false, park: false, votes: 0, ..config };
+        let mut node = Node::new(config)?;
+        node.shared.pacing = Some(Box::new(Pacing::new(settings, me, n, round_timeout)));
+        node.shared.journal = is_durable.then(Box::<Journal>::default);
+        node.allow_large_messages();
+        if settings.checks_amnesia {
+            node.check_amnesia();
+        }
+        Ok(node)
+    }
+
+    /// Sends messages of up to [`MAX_LARGE_MESSAGE`] bytes in fragments, and accepts such messages. A round does not end at its deadline
+    /// while one of them is under way. They need a transport that keeps the order and loses little.
+    pub fn allow_large_messages(&mut self) {
+        self.shared.incoming.get_or_insert_with(|| Box::new(Incoming::new(self.shared.config.n)));
+        self.shared.send_queues.allow_large_messages();
+        self.shared.early.allow(MAX_LARGE_MESSAGE);
+    }
+
+    /// Unless this process recovers a record, it starts only when every peer has confirmed that it never heard the process. Otherwise a
+    /// process that restarts without its state could contradict its earlier messages. All processes must call this, before
+    /// [`recover`](Node::recover), and their [seeds](Config::seed) must differ between starts. Implies large messages, and reserves the
+    /// instance `u64::MAX`.
+    pub fn check_amnesia(&mut self) {
+        let Config { me, n, seed, .. } = self.shared.config;
+        self.admission = Some(Box::new(Admission::new(me, n, Coin::scramble(!seed))));
+        self.allow_large_messages();
+    }
+
+    /// The peers whose confirmation this process [waits for](Node::check_amnesia).
+    pub fn unconfirmed_peers(&self) -> &[Pid] {
+        self.admission.as_ref().map_or(&[], |admission| &admission.missing)
+    }
+
+    /// A peer that has heard an earlier incarnation of this process, whose state is lost. The process then never takes part.
+    pub fn amnesia_witness(&self) -> Option<Pid> {
+        self.admission.as_ref()?.witness
+    }
+
+    /// Replaces or withdraws the request of a long-lived instance. The algorithm is offered it in every round until it reads it. A
+    /// replaced request may still be read in the current round. Does nothing if the instance is not live.
+    pub fn handle_offer(&mut self, now: u64, request: Option<P::Request>, attempt: Attempt, app: &mut dyn App<P>) {
+        self.begin(now);
+        let mut todo = self.long_lived_place().map(|place| (place, request));
+        self.guarded(now, app, |node, app| {
+            let Some((place, request)) = todo.take() else { return false };
+            node.event(now, place, app, |instance, turn| instance.offer(turn, request, attempt));
+            false
+        });
+    }
+
+    /// What became of the last request of [`handle_offer`](Node::handle_offer).
+    pub fn offer(&self) -> Offer {
+        self.shared.pacing.as_ref().map_or(Offer::Empty, |pacing| pacing.offer)
+    }
+
+    /// Whether a long-lived instance would have the same [state](Node::state) after a crash. Always true without a journal.
+    pub fn is_durable(&self) -> bool {
+        self.shared.journal.as_ref().is_none_or(|journal| journal.is_durable())
+    }
+
+    /// Whether a long-lived instance is between two phases, with nothing to do.
+    pub fn rests(&self) -> bool {
+        self.long_lived_place().is_some_and(|place| self.instances.get(place).rests())
+    }
+
+    fn long_lived_place(&self) -> Option<u32> {
+        self.shared.pacing.as_ref()?;
+        self.place_of(LONG_LIVED).filter(|place| self.instances.get(*place).is_live())
+    }
+
+    pub(super) fn is_admitted(&self) -> bool {
+        self.admission.as_ref().is_none_or(|admission| admission.is_granted())
+    }
+
+    /// Asks the peers that have not confirmed yet.
+    pub(super) fn introduce(&mut self) {
+        if let Some(admission) = &self.admission {
+            admission.missing.iter().for_each(|q| self.shared.signal(*q, 0, admission.nonce, Signal::Introduce));
+        }
+    }
+
+    /// Frees the transfers that have stalled.
+    #[inline(never)]
+    pub(super) fn expire_transfers(&mut self) {
+        self.shared.incoming.iter_mut().for_each(|incoming| incoming.expire(self.now));
+        self.shared.send_queues.expire_transfers(self.now);
+    }
+
+    #[inline(never)]
+    pub(super) fn extended_frame(&mut self, now: u64, from: Pid, sections: Sections<'_>, app: &mut dyn App<P>) {
+        self.shared.pacing.iter_mut().for_each(|pacing| pacing.heard(from));
+        if sections.is_empty() && !self.gathering.lasts() {
+            self.shared.send(from, SectionKind::Here, 0, 0, &[]);
+        }
+        let singles = |all: Section<'_>| (0..u64::from(all.count)).map(move |k| all.instance + k);
+        for section in sections {
+            let signal = if section.kind == SectionKind::Here { Signal::decode(section.payload) } else { None };
+            if let Some(signal @ (Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore)) = signal {
+                self.admission_signal(from, section.round, signal);
+            } else if self.is_admitted() {
+                if self.gathering.lasts() {
+                    self.gather(now, true, app);
+                }
+                let mut instances = singles(section);
+                self.guarded(now, app, |node, app| {
+                    let Some(instance) = instances.next() else { return false };
+                    node.extended_section(now, from, &Section { instance, count: 1, ..section }, signal, app);
+                    true
+                });
+            }
+        }
+        if self.gathering.lasts() {
+            self.gather(now, false, app);
+        }
+        let mut todo = self.long_lived_place();
+        self.guarded(now, app, |node, app| {
+            let Some(place) = todo.take() else { return false };
+            node.event(now, place, app, |instance, turn| instance.review(turn));
+            false
+        });
+    }
+
+    fn admission_signal(&mut self, from: Pid, nonce: u64, signal: Signal<'_>) {
+        let Some(admission) = &mut self.admission else { return };
+        if signal == Signal::Introduce {
+            let answer = if admission.heard[from.index()] { Signal::HeardBefore } else { Signal::NeverHeard };
+            return self.shared.signal(from, 0, nonce, answer);
+        }
+        if nonce != admission.nonce || !admission.missing.contains(&from) {
+            return;
+        }
+        if signal == Signal::HeardBefore {
+            admission.witness = Some(from);
+        } else {
+            admission.missing.retain(|q| *q != from);
+        }
+        // A journal begins with a checkpoint. Other logs stay empty until the first instance.
+        if admission.is_granted() && self.shared.config.park {
+            self.shared.emit(ADMITTED, Output::Over { bytes: vec![] });
+        }
+    }
+
+    fn extended_section(&mut self, now: u64, from: Pid, section: &Section<'_>, signal: Option<Signal<'_>>, app: &mut dyn App<P>) {
+        let Section { instance, round, .. } = *section;
+        match signal {
+            None if section.kind == SectionKind::Here => self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty()),
+            None => self.round_section(now, from, section, app),
+            Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
+            Some(Signal::More { offset }) => {
+                let is_sent = self.shared.send_queues.next_window(now, from, instance, round, offset as usize);
+                self.shared.counters.lane_full += u64::from(!is_sent);
+            }
+            Some(Signal::Claim) => self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round)),
+            Some(signal @ (Signal::Probe | Signal::Position)) => {
+                if let Some(place) = self.long_lived_place() {
+                    self.event(now, place, app, |instance, turn| instance.positioned(turn, from, round, signal));
+                }
+            }
+            Some(Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore) => {}
+        }
+    }
+
+    /// Passes a whole section to its instance.
+    fn round_section(&mut self, now: u64, from: Pid, section: &Section<'_>, app: &mut dyn App<P>) {
+        self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
+        if let Some(place) = self.long_lived_place().filter(|_| section.instance == LONG_LIVED) {
+            self.instances.get(place).observe(&mut self.shared, from, section);
+        }
+        self.section(now, from, section.instance, section, app);
+    }
+
+    fn fragment(&mut self, now: u64, from: Pid, section: &Section<'_>, fragment: Fragment<'_>, app: &mut dyn App<P>) {
+        let Section { instance, round, .. } = *section;
+        let is_long_message = fragment.kind == SectionKind::Message && fragment.total as usize > WINDOW;
+        if is_long_message && self.round(instance).is_some_and(|current| round < current) {
+            self.shared.incoming.iter_mut().for_each(|incoming| incoming.too_late(now, from, instance, round, fragment.total));
+            self.shared.counters.messages_late += 1;
+            return self.shared.signal(from, instance, round, Signal::More { offset: u32::MAX });
+        }
+        self.receive_fragment(now, from, section, fragment, app);
+        if is_long_message && fragment.offset == 0 {
+            // The instance catches up, and then waits in the round of the message.
+            self.round_section(now, from, &Section { kind: SectionKind::Ask, payload: &[], ..*section }, app);
+        }
+    }
+
+    fn receive_fragment(&mut self, now: u64, from: Pid, section: &Section<'_>, fragment: Fragment<'_>, app: &mut dyn App<P>) {
+        let Some(incoming) = &mut self.shared.incoming else { return };
+        match incoming.receive(now, from, section.instance, section.round, fragment) {
+            Received::Complete(payload) => {
+                if payload.len() > WINDOW {
+                    incoming.in_time();
+                }
+                self.round_section(now, from, &Section { kind: fragment.kind, payload: &payload, ..*section }, app);
+            }
+            Received::Window(offset) => self.shared.signal(from, section.instance, section.round, Signal::More { offset }),
+            Received::Partial => {}
+            Received::Dropped => self.shared.counters.early_dropped += 1,
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! When a long-lived instance begins a phase, which phases it skips, and whom it suspects.
+//!
+//! A skipped phase is executed at once and in silence, which the model sees as lost messages. For example, if only p0 of three Raft
+//! processes has requests, it skips the terms of p1 and p2, as a Paxos proposer picks its next ballot. A process *claims* its next phase
+//! when it has a request, and the others then do not skip that phase.
+
+use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
+use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
+use heardof_core::Pid;
+
+/// How the instance spends a phase.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Pass {
+    /// It has not begun the phase.
+    Rest,
+    Skip,
+    /// It has begun the phase, and wakes the others.
+    Lead,
+    /// A peer has begun the phase.
+    Join,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Trust {
+    Alive,
+    /// It was missing at a deadline, and has not answered the probe yet.
+    Probed,
+    /// It was still silent at the next deadline.
+    Suspected,
+}
+
+/// What the instance has learned about the phases in which the algorithm reads requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Reads {
+    Unknown,
+    /// So far, only in phases that this process coordinates.
+    AsCoordinator,
+    Anywhere,
+}
+
+/// The phase that the instance is about to begin.
+pub(crate) struct NextPhase {
+    pub(crate) first_round: u64,
+    pub(crate) coordinator: Pid,
+    /// A peer is in a later phase.
+    pub(crate) is_over: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Pacing {
+    pub(crate) settings: LongLived,
+    me: Pid,
+    round_timeout: u64,
+    trust: Vec<Trust>,
+    /// For each process, the first round of the phase that it has claimed.
+    claims: Vec<Option<u64>>,
+    /// The highest round that a peer is known to have entered.
+    entered: Option<u64>,
+    pub(crate) pass: Pass,
+    /// The phases that were run since the last new request.
+    idle_phases: u32,
+    /// The phases that were skipped in a row by choice.
+    skipped: usize,
+    /// When the rest ends.
+    pub(crate) wake_at: u64,
+    probe_at: u64,
+    pub(crate) offer: Offer,
+    attempt: Attempt,
+    reads: Reads,
+}
+
+impl Pacing {
+    pub(crate) fn new(settings: LongLived, me: Pid, n: usize, round_timeout: u64) -> Pacing {
+        Pacing {
+            settings,
+            me,
+            round_timeout,
+            trust: vec![Trust::Alive; n],
+            claims: vec![None; n],
+            entered: None,
+            // A recovered instance may begin in the middle of a phase.
+            pass: Pass::Lead,
+            idle_phases: 0,
+            skipped: 0,
+            wake_at: 0,
+            probe_at: 0,
+            offer: Offer::Empty,
+            attempt: Attempt::First,
+            reads: Reads::Unknown,
+        }
+    }
+
+    pub(crate) fn has_shortcuts(&self) -> bool {
+        self.settings.shortcuts != Shortcuts::None
+    }
+
+    /// Decides how to spend the next phase.
+    pub(crate) fn begin(&mut self, now: u64, next: &NextPhase) {
+        if matches!(self.pass, Pass::Lead | Pass::Join) && next.first_round > 0 {
+            self.wake_at = now.saturating_add(self.pause());
+        }
+        let has_request = self.offer == Offer::Waiting;
+        let hurries = has_request && (self.idle_phases as usize) < 2 * self.trust.len();
+        self.pass = if next.is_over && self.has_shortcuts() {
+            Pass::Skip
+        } else if next.is_over || self.entered >= Some(next.first_round) {
+            Pass::Join
+        } else if self.settings.rests && !hurries && now < self.wake_at {
+            Pass::Rest
+        } else if self.skipped < self.trust.len() && self.is_useless(next) {
+            self.skipped += 1;
+            Pass::Skip
+        } else {
+            Pass::Lead
+        };
+        if matches!(self.pass, Pass::Lead | Pass::Join) {
+            self.idle_phases = self.idle_phases.saturating_add(1);
+            self.skipped = 0;
+        }
+    }
+
+    fn pause(&self) -> u64 {
+        let longest = self.round_timeout.saturating_mul(if self.offer == Offer::Waiting { 1 } else { LONGEST_REST });
+        let doublings = self.idle_phases.saturating_sub(1).min(16);
+        (self.round_timeout / SHORTEST_REST_DIVISOR).max(1).saturating_mul(1 << doublings).min(longest)
+    }
+
+    fn is_useless(&self, next: &NextPhase) -> bool {
+        let hurries = self.offer == Offer::Waiting && self.attempt == Attempt::First && self.reads == Reads::AsCoordinator;
+        let is_claimed = self.claims.get(next.coordinator.index()) == Some(&Some(next.first_round));
+        let is_foreign = self.settings.shortcuts == Shortcuts::Phases && next.coordinator != self.me;
+        self.gives_up_on(next.coordinator) || (is_foreign && hurries && !is_claimed)
+    }
+
+    /// Whether the rounds of a phase with this coordinator end at once.
+    pub(crate) fn gives_up_on(&self, coordinator: Pid) -> bool {
+        self.settings.shortcuts == Shortcuts::Phases && self.has_suspects() && self.suspects(coordinator)
+    }
+
+    /// Whether some processes are suspected, but fewer than half. A process that suspects more is probably cut off, and would spin.
+    pub(crate) fn has_suspects(&self) -> bool {
+        (1..self.trust.len().div_ceil(2)).contains(&self.trust.iter().filter(|trust| **trust == Trust::Suspected).count())
+    }
+
+    pub(crate) fn suspects(&self, q: Pid) -> bool {
+        self.trust.get(q.index()) == Some(&Trust::Suspected)
+    }
+
+    /// Notes a frame of `q`.
+    pub(crate) fn heard(&mut self, q: Pid) {
+        self.trust[q.index()] = Trust::Alive;
+    }
+
+    /// Notes that `q` was missing at a deadline.
+    pub(crate) fn missed(&mut self, q: Pid) {
+        let trust = &mut self.trust[q.index()];
+        *trust = if *trust == Trust::Alive { Trust::Probed } else { Trust::Suspected };
+    }
+
+    /// Whether it is time to probe the suspected processes again.
+    pub(crate) fn probes(&mut self, now: u64) -> bool {
+        let is_due = now >= self.probe_at && self.trust.contains(&Trust::Suspected);
+        if is_due {
+            self.probe_at = now.saturating_add(self.round_timeout);
+        }
+        is_due
+    }
+
+    pub(crate) fn peer_entered(&mut self, round: u64) {
+        self.entered = self.entered.max(Some(round));
+    }
+
+    pub(crate) fn claim(&mut self, q: Pid, first_round: u64) {
+        self.claims[q.index()] = Some(first_round);
+    }
+
+    /// Whether this process, which is in `round`, has to claim its next phase.
+    pub(crate) fn needs_claim(&self, round: u64) -> bool {
+        let may_be_skipped = self.settings.shortcuts == Shortcuts::Phases && self.reads != Reads::Anywhere;
+        may_be_skipped && self.offer == Offer::Waiting && self.claims[self.me.index()] <= Some(round)
+    }
+
+    pub(crate) fn set_offer(&mut self, now: u64, offer: Offer, attempt: Attempt) {
+        (self.offer, self.attempt) = (offer, attempt);
+        if offer == Offer::Waiting {
+            self.wake_at = self.wake_at.min(now.saturating_add(self.round_timeout));
+            if attempt == Attempt::First {
+                self.idle_phases = 0;
+            }
+        }
+    }
+
+    /// Notes that the algorithm has read a request in a phase with this coordinator.
+    pub(crate) fn request_read(&mut self, coordinator: Pid) {
+        self.reads = if coordinator == self.me && self.reads != Reads::Anywhere { Reads::AsCoordinator } else { Reads::Anywhere };
+    }
+}

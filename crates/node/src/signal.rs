@@ -1,0 +1,82 @@
+//! Signals between nodes, outside the rounds. A signal is the payload of a [`Here`](SectionKind::Here) section, which nodes without
+//! signals ignore. For example, `[3]` in round 15 claims the phase that begins there.
+//!
+//! ```text
+//! fragment  4 | kind u8 | total u32 | offset u32 | bytes
+//! more      5 | offset u32
+//! others    their number alone
+//! ```
+
+use crate::wire::SectionKind;
+use heardof_core::value::{Value, decode_all};
+
+/// The length of a fragment without its bytes.
+pub(crate) const FRAGMENT_HEADER: usize = 1 + 1 + 4 + 4;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Signal<'a> {
+    /// The sender, which is in the section's round, asks for a `Position`.
+    Probe,
+    /// The sender has reached the section's round, and may rest before it.
+    Position,
+    /// The sender has a request for the phase that begins with the section's round.
+    Claim,
+    Fragment(Fragment<'a>),
+    /// The sender has a large message up to `offset`, and asks for the next window. An offset beyond the end cancels the transfer.
+    More {
+        offset: u32,
+    },
+    /// The sender has no durable state, and asks whether it has taken part before. The section's round is a nonce.
+    Introduce,
+    /// The answer to `Introduce`: the sender has never heard the receiver in a round.
+    NeverHeard,
+    /// The answer to `Introduce`: the sender may have heard an earlier incarnation of the receiver.
+    HeardBefore,
+}
+
+/// A part of the payload of a section that does not fit into a frame.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Fragment<'a> {
+    /// `Message` or `Decision`.
+    pub(crate) kind: SectionKind,
+    pub(crate) total: u32,
+    pub(crate) offset: u32,
+    pub(crate) bytes: &'a [u8],
+}
+
+impl<'a> Signal<'a> {
+    pub(crate) fn encode(self, out: &mut Vec<u8>) {
+        match self {
+            Signal::Probe => out.push(1),
+            Signal::Position => out.push(2),
+            Signal::Claim => out.push(3),
+            Signal::Fragment(Fragment { kind, total, offset, bytes }) => {
+                (4_u8, kind == SectionKind::Decision, total, offset).encode(out);
+                out.extend_from_slice(bytes);
+            }
+            Signal::More { offset } => (5_u8, offset).encode(out),
+            Signal::Introduce => out.push(6),
+            Signal::NeverHeard => out.push(7),
+            Signal::HeardBefore => out.push(8),
+        }
+    }
+
+    pub(crate) fn decode(payload: &'a [u8]) -> Option<Signal<'a>> {
+        Some(match *payload {
+            [1] => Signal::Probe,
+            [2] => Signal::Position,
+            [3] => Signal::Claim,
+            [4, ..] => {
+                let mut bytes = &payload[1..];
+                let (is_decision, total, offset) = Value::decode(&mut bytes).ok()?;
+                let kind = if is_decision { SectionKind::Decision } else { SectionKind::Message };
+                Signal::Fragment(Fragment { kind, total, offset, bytes })
+            }
+            [5, ..] => Signal::More { offset: decode_all(&payload[1..]).ok()? },
+            [6] => Signal::Introduce,
+            [7] => Signal::NeverHeard,
+            [8] => Signal::HeardBefore,
+            _ => return None,
+        })
+    }
+}
