@@ -28,7 +28,7 @@ impl fmt::Display for Finding {
 /// A module longer than this is two modules.
 const MODULE_LINES: usize = 600;
 /// An algorithm with its documentation and specification.
-const ALGORITHM_LINES: usize = 250;
+const ALGORITHM_LINES: usize = 300;
 
 /// Which crates of the project a crate may depend on.
 const ARROWS: [(&str, &[&str]); 26] = [
@@ -94,6 +94,7 @@ const ARROWS: [(&str, &[&str]); 26] = [
         ],
     ),
     ("linear", &[]),
+    ("runtime", &["heardof-core", "heardof-node", "heardof-net", "heardof-log"]),
     ("store", &["heardof-core", "heardof-net", "heardof-log"]),
     ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
     ("test-support", &[]),

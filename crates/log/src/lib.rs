@@ -95,6 +95,8 @@ pub mod replica;
 mod run;
 pub mod server;
 mod sessions;
+#[doc(hidden)]
+pub mod shared;
 #[cfg(any(test, feature = "canaries"))]
 #[doc(hidden)]
 pub mod simulation;

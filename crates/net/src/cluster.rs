@@ -19,6 +19,8 @@
 //! ```
 
 use crate::{Endpoint, NetError};
+use heardof_core::ir::typed::Typed;
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::Value;
 use heardof_core::{Datum, MAX_PROCESSES, Pid, Sort};
 use serde::Deserialize;
@@ -41,6 +43,19 @@ pub const CERTIFICATES: &str = "certificates";
 
 /// The assumption that the network authenticates senders. An algorithm for Byzantine processes needs it to run without TLS.
 pub const AUTHENTIC_LINKS: &str = "authentic_links";
+
+/// The safety predicates that the algorithm does not enforce by waiting: the network must keep them.
+pub fn assumed_predicates(algorithm: &Algorithm) -> Vec<String> {
+    if Typed::new(algorithm).is_ok_and(|typed| typed.blocks_in_every_round()) {
+        return vec![];
+    }
+    algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Safety).map(|spec| spec.name.clone()).collect()
+}
+
+/// Why an algorithm with an assumed predicate allows no restart: the heard-of set of the process is empty in the rounds that it missed.
+pub fn must_not_restart(algorithm: &str, predicate: &str) -> String {
+    format!("{algorithm} assumes `{predicate}` of every round, so a crashed process must not restart: it has missed rounds")
+}
 
 /// What becomes of a process that has crashed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -222,6 +237,24 @@ impl Cluster {
                 Err(self.problem(format!("expected recovery = \"disk\" for a process with a storage folder, found \"none\" and {folder}")))
             }
             _ => Ok(()),
+        }
+    }
+
+    /// Checks that the cluster may run this algorithm. Returns the safety predicates that are [assumed](assumed_predicates).
+    ///
+    /// # Errors
+    /// If the file names another algorithm or does not accept an assumption, or if processes would restart although they must not.
+    pub fn accepts(&self, algorithm: &Algorithm, restarts: bool) -> Result<Vec<String>, NetError> {
+        let (name, assumed) = (&algorithm.name, assumed_predicates(algorithm));
+        if let Some(other) = self.algorithm.as_ref().filter(|other| *other != name) {
+            return Err(self.problem(format!("the cluster runs {other}, not {name}")));
+        }
+        if let Some(missing) = assumed.iter().find(|predicate| !self.assume.contains(predicate)) {
+            return Err(self.problem(format!("{name} assumes `{missing}` of the network; accept it with assume = [{missing:?}]")));
+        }
+        match assumed.first().filter(|_| restarts) {
+            Some(predicate) => Err(self.problem(format!("expected recovery = \"none\": {}", must_not_restart(name, predicate)))),
+            None => Ok(assumed),
         }
     }
 

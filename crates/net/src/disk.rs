@@ -5,7 +5,8 @@
 //! the process stops. On restart it recovers as after a crash.
 //!
 //! The file grows with every round. It is compacted at the start, and when it has grown to several times its compacted length: a new file
-//! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use.
+//! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use. A journal that has
+//! only gained keys has nothing to drop, and is left alone.
 
 use crate::lock::owner_only;
 use crate::{FileLock, NetError};
@@ -26,6 +27,9 @@ pub const SMALL: u64 = 16 * 1024 * 1024;
 
 /// A log is written anew when it is so many times as long as it was when it was new.
 pub const GROWTH: u64 = 4;
+
+/// A compacted log is written in batches of about so many bytes.
+const BATCH: usize = 64 * 1024 * 1024;
 
 /// What a log is written to.
 pub(crate) trait Medium {
@@ -61,12 +65,27 @@ pub(crate) struct Disk {
     length: u64,
     /// How long it is when it is written anew.
     anew_at: u64,
+    keys: Keys,
     /// The instances and rounds that wait for the batch being filled.
     waits: Vec<(InstanceId, u64)>,
     /// A batch that did not fit on the disk, with its waiting instances and the time of the retry.
     stuck: Option<Stuck>,
     /// How often it was full.
     pub(crate) full: u64,
+}
+
+/// Whether compaction can shorten the log.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Keys {
+    /// No entry has replaced another. This is the highest key.
+    Distinct(Option<InstanceId>),
+    Replaced,
+}
+
+impl Keys {
+    fn of(entries: &BTreeMap<InstanceId, Entry>) -> Keys {
+        Keys::Distinct(entries.keys().next_back().copied())
+    }
 }
 
 struct Stuck {
@@ -117,7 +136,8 @@ impl Disk {
             }
         };
         let (medium, anew_at) = (Box::new(file), long(length));
-        let disk = Disk { process, path: path.clone(), _lock: held, medium, log, length, anew_at, waits: vec![], stuck: None, full };
+        let keys = if full == 0 { Keys::of(&found.entries) } else { Keys::Replaced };
+        let disk = Disk { process, path: path.clone(), _lock: held, medium, log, length, anew_at, keys, waits: vec![], stuck: None, full };
         Ok(Opened { disk, entries: found.entries })
     }
 }
@@ -149,7 +169,15 @@ fn long(length: u64) -> u64 {
 /// old one stays.
 fn written_anew(path: &Path, owner: &Owner, entries: &BTreeMap<InstanceId, Entry>) -> io::Result<Option<(File, Log, u64)>> {
     let (mut bytes, mut log) = storage::create(owner);
-    entries.iter().for_each(|(instance, entry)| log.put(*instance, entry));
+    let mut batched = 0;
+    for (instance, entry @ (Entry::State { bytes: content, .. } | Entry::Over { bytes: content })) in entries {
+        log.put(*instance, entry);
+        batched += content.len();
+        if batched >= BATCH {
+            bytes.extend(log.seal().unwrap_or_default());
+            batched = 0;
+        }
+    }
     bytes.extend(log.seal().unwrap_or_default());
     let beside = path.with_extension("log.new");
     let file = match write(&beside, &bytes) {
@@ -181,6 +209,10 @@ impl Disk {
     /// Something is to be durable with the next [`commit`](Disk::commit); `waits`: the round that waits for it.
     pub(crate) fn put(&mut self, instance: InstanceId, entry: &Entry, waits: Option<u64>) {
         self.log.put(instance, entry);
+        self.keys = match self.keys {
+            Keys::Distinct(highest) if highest < Some(instance) => Keys::Distinct(Some(instance)),
+            _ => Keys::Replaced,
+        };
         self.waits.extend(waits.map(|round| (instance, round)));
     }
 
@@ -234,7 +266,7 @@ impl Disk {
 
     /// Writes the log anew if it has grown long. To be called when nothing waits.
     pub(crate) fn tidy(&mut self, owner: &Owner) -> Result<(), NetError> {
-        if self.length < self.anew_at || self.stuck.is_some() || !self.waits.is_empty() {
+        if self.length < self.anew_at || self.keys != Keys::Replaced || self.stuck.is_some() || !self.waits.is_empty() {
             return Ok(());
         }
         let fail = failed(self.process, &self.path);
@@ -243,6 +275,7 @@ impl Disk {
         match written_anew(&self.path, owner, &found.entries).map_err(&fail)? {
             Some((file, log, length)) => {
                 (self.medium, self.log, self.length, self.anew_at) = (Box::new(file), log, length, long(length));
+                self.keys = Keys::of(&found.entries);
             }
             None => (self.full, self.anew_at) = (self.full + 1, self.length + SMALL),
         }

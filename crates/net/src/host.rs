@@ -43,8 +43,17 @@ pub(crate) struct TraceFile {
 impl TraceFile {
     /// Begins a trace.
     pub(crate) fn create(path: &Path, header: &Header) -> Result<TraceFile, NetError> {
+        TraceFile::begin(path, header.lines())
+    }
+
+    /// Begins a trace whose rounds may lack the digest of the state.
+    pub(crate) fn create_long_lived(path: &Path, header: &Header) -> Result<TraceFile, NetError> {
+        TraceFile::begin(path, header.lines_long_lived())
+    }
+
+    fn begin(path: &Path, lines: String) -> Result<TraceFile, NetError> {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
-        let mut trace = TraceFile { path: path.to_path_buf(), file: File::create(path).map_err(fail)?, lines: header.lines() };
+        let mut trace = TraceFile { path: path.to_path_buf(), file: File::create(path).map_err(fail)?, lines };
         trace.flush()?;
         Ok(trace)
     }

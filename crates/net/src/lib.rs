@@ -49,7 +49,7 @@ pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
 pub use lock::FileLock;
 pub use refused::{Refused, Why};
-pub use serve::{SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
+pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 pub use thread::{Scheduler, SharedThread};
 pub use tls::{AUTHORITY, certificate_files, certificate_name};
 

@@ -8,11 +8,12 @@
 //! Each turn handles its input as a batch. Decisions are reported before the application proposes, new proposals share frames with those
 //! decisions, and all records share one sync. So the busier a node is, the less a decision costs.
 
-use crate::host::{Host, Identity, nanos};
+use crate::host::{Host, Identity, TraceFile, nanos};
 use crate::{Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
 use heardof_core::Pid;
 use heardof_core::process::Process;
-use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Node, Output, Timing};
+use heardof_core::trace::Header;
+use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, LongLived, Node, Output, Timing};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -29,6 +30,11 @@ pub trait Service<P: Process>: App<P> {
     /// Called once a turn, after everything that has come was handled, and at least ten times a second. `now` is in nanoseconds since
     /// the node started. Proposals go to the node, with the service as its application. False: the node ends.
     fn turn(&mut self, node: &mut Node<P>, now: u64) -> bool;
+
+    /// Called once, before the node is made.
+    fn extensions(&mut self) -> Extensions {
+        Extensions::default()
+    }
 
     /// Called once, before the node starts.
     fn begin(&mut self, _node: &mut Node<P>) {}
@@ -60,6 +66,20 @@ pub trait Service<P: Process>: App<P> {
 
     /// The node refuses a peer, which needs the operator's attention. Called once for each peer and reason.
     fn refused(&mut self, _refused: &Refused) {}
+}
+
+/// What a [`Service`] may ask of its node beyond the [`ServeOptions`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Extensions {
+    /// Makes the node [long-lived](Node::long_lived).
+    pub long_lived: Option<LongLived>,
+    /// The file for the recording of a long-lived node, and its header. After a restart the recording continues.
+    pub recording: Option<(PathBuf, Header)>,
+    /// See [`Node::check_amnesia`].
+    pub checks_amnesia: bool,
+    /// The opposite of [`Config::passes_on`].
+    pub withholds_outputs: bool,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -141,29 +161,8 @@ pub async fn serve_on<P: Process>(
     (options, clients): (&ServeOptions, Option<&Address>),
     service: &mut impl Service<P>,
 ) -> Result<Served, NetError> {
-    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
-    let timing = Timing {
-        round_timeout: nanos(cluster.round_timeout),
-        grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
-        gather: nanos(options.gather),
-    };
-    let seed = options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
-    let (mut host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), seed)?;
-    let config = Config {
-        timing,
-        seed,
-        park: entries.is_some(),
-        linger: nanos(options.linger),
-        votes: options.votes,
-        max_instances: options.max_instances,
-        max_finished: options.max_finished,
-        greeting: identity.greeting.bytes(),
-        ..Config::new(&cluster.name, identity.header.fingerprint, me, cluster.n())
-    };
-    let mut hosted = Hosted { node: Node::new(config).map_err(NetError::Start)?, app: service };
-    for (instance, entry) in entries.iter().flatten() {
-        hosted.node.recover(*instance, entry, &mut hosted.app).map_err(NetError::Recover)?;
-    }
+    let (mut host, node) = open(cluster, me, options, service)?;
+    let mut hosted = Hosted { node, app: service };
     hosted.app.begin(&mut hosted.node);
     hosted.handle_start(0);
     let mut clients = host.clients(cluster, me, clients)?;
@@ -204,4 +203,53 @@ pub async fn serve_on<P: Process>(
         injected_loss: host.injected_loss,
         full_disk: host.full_disk(),
     })
+}
+
+/// Opens network and disk, and makes the node with its durable instances.
+fn open<P: Process>(
+    cluster: &Cluster,
+    me: Pid,
+    options: &ServeOptions,
+    service: &mut impl Service<P>,
+) -> Result<(Host, Node<P>), NetError> {
+    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
+    let extensions = service.extensions();
+    let timing = Timing {
+        round_timeout: nanos(cluster.round_timeout),
+        grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
+        gather: nanos(options.gather),
+    };
+    let seed = options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
+    let (mut host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), seed)?;
+    let recording = extensions.recording.filter(|_| extensions.long_lived.is_some());
+    let config = Config {
+        timing,
+        seed,
+        park: entries.is_some(),
+        record: recording.is_some(),
+        passes_on: !extensions.withholds_outputs,
+        linger: nanos(options.linger),
+        votes: options.votes,
+        max_instances: options.max_instances,
+        max_finished: options.max_finished,
+        greeting: identity.greeting.bytes(),
+        ..Config::new(&cluster.name, identity.header.fingerprint, me, cluster.n())
+    };
+    let node = match extensions.long_lived {
+        Some(settings) => Node::long_lived(config, settings),
+        None => Node::new(config),
+    };
+    let mut node = node.map_err(NetError::Start)?;
+    if extensions.checks_amnesia {
+        node.check_amnesia();
+    }
+    for (instance, entry) in entries.into_iter().flatten() {
+        node.recover(instance, &entry, service).map_err(NetError::Recover)?;
+    }
+    host.trace = match recording {
+        None => None,
+        Some((path, _)) if node.status(0).is_some() => Some(TraceFile::append(&path)?),
+        Some((path, header)) => Some(TraceFile::create_long_lived(&path, &header)?),
+    };
+    Ok((host, node))
 }

@@ -1,0 +1,49 @@
+//! What `heardof-runtime` shares with the handle of a log, for example `let (sender, pending) = channel()`. No stable API.
+
+use crate::encoding::{Format, decode_command, encode_command};
+use crate::{Error, Pending, environment};
+use serde::{Serialize, de::DeserializeOwned};
+use std::sync::{Mutex, MutexGuard};
+
+/// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
+pub type Sender<T> = oneshot::Sender<Result<T, Error>>;
+
+/// An answer that is still to come.
+pub fn channel<T>() -> (Sender<T>, Pending<T>) {
+    Pending::new()
+}
+
+/// An answer that is known already.
+pub fn known<T>(answer: Result<T, Error>) -> Pending<T> {
+    Pending::known(answer)
+}
+
+/// Appends a value in format 2, and verifies that it is read back unchanged.
+pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
+    encode_command(Format::Cbor, value, out).map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
+}
+
+/// Reads what [`encode`] wrote.
+pub fn decode<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, impl std::fmt::Display + use<T>> {
+    decode_command(bytes, &[], &mut |_| ())
+}
+
+/// Locks a mutex whose content stays valid if its holder panics.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    environment::lock(mutex)
+}
+
+/// A thread with a stack for deep values.
+pub fn thread(name: &str) -> std::thread::Builder {
+    environment::thread(name)
+}
+
+/// A random number from the operating system.
+pub fn random_number() -> u64 {
+    environment::random_number()
+}
+
+/// The message of a panic.
+pub fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
+    crate::handle::message(panic)
+}

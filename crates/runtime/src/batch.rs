@@ -1,0 +1,90 @@
+//! Commands that an algorithm orders as one request. For example, `Raft<Batch<Command>>` appends a batch in each term. This is `batch 1`:
+//!
+//! ```text
+//! batch    1 | origin u64 | first u64 | command ..
+//! command  length u32 | the command, encoded as for a log
+//! ```
+//!
+//! `origin` is a random number of the running process, which numbers its commands from 0. A batch begins at the first command that its
+//! origin has not seen in the stream. So a stream may repeat commands, but has no gaps.
+
+use crate::payload::{Content, opaque};
+use heardof_core::value::{DecodeError, Value, take};
+use heardof_core::{Datum, Sort};
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+const FORMAT: u8 = 1;
+/// The position of the first command.
+pub(crate) const HEADER: usize = 1 + 8 + 8;
+
+/// Commands of type `T`, as the request of a replicated log: see [`Runtime::submit`](crate::Runtime::submit). A clone copies no commands.
+pub struct Batch<T>(pub(crate) RawBatch, PhantomData<fn() -> T>);
+
+opaque!(Batch);
+
+impl<T> Batch<T> {
+    pub(crate) fn of(raw: RawBatch) -> Batch<T> {
+        Batch(raw, PhantomData)
+    }
+}
+
+/// No commands.
+impl<T> Default for Batch<T> {
+    fn default() -> Batch<T> {
+        Batch::of(RawBatch::new(0, 0, std::iter::empty()))
+    }
+}
+
+/// A well-formed batch of any type.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct RawBatch {
+    pub(crate) origin: u64,
+    /// The numbers of its first command and of the one after its last.
+    pub(crate) first: u64,
+    pub(crate) end: u64,
+    bytes: Arc<Vec<u8>>,
+}
+
+impl RawBatch {
+    pub(crate) fn new<'a>(origin: u64, first: u64, commands: impl Iterator<Item = &'a [u8]> + Clone) -> RawBatch {
+        let mut bytes = Vec::with_capacity(HEADER + commands.clone().map(|command| size_of::<u32>() + command.len()).sum::<usize>());
+        (FORMAT, origin, first).encode(&mut bytes);
+        let mut end = first;
+        for command in commands {
+            u32::try_from(command.len()).expect("a command is limited far below 4 GiB").encode(&mut bytes);
+            bytes.extend_from_slice(command);
+            end += 1;
+        }
+        RawBatch { origin, first, end, bytes: Arc::new(bytes) }
+    }
+
+    /// The command at `position`, which then moves to the next one. `None` at the end.
+    pub(crate) fn command(&self, position: &mut usize) -> Option<&[u8]> {
+        let rest = &mut self.bytes.get(*position..)?;
+        let command = next_command(rest).ok()?;
+        *position = self.bytes.len() - rest.len();
+        Some(command)
+    }
+}
+
+fn next_command<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], DecodeError> {
+    let length = u32::decode(rest)? as usize;
+    take(rest, length)
+}
+
+impl Content for RawBatch {
+    fn parse(bytes: Vec<u8>) -> Option<RawBatch> {
+        let rest = &mut &bytes[..];
+        let (FORMAT, origin, first) = <(u8, u64, u64)>::decode(rest).ok()? else { return None };
+        let mut end = first;
+        while !rest.is_empty() {
+            next_command(rest).ok()?;
+            end = end.checked_add(1)?;
+        }
+        Some(RawBatch { origin, first, end, bytes: Arc::new(bytes) })
+    }
+    fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+}

@@ -1,0 +1,167 @@
+//! Sets up a process and starts its thread, for example `Runtime::builder(cluster, 0).storage("data").start(())`.
+
+use crate::commands::Feed;
+use crate::event::Event;
+use crate::handle::{Instances, Mode, Runtime};
+use crate::inbox::Inbox;
+use crate::service::{Work, Worker};
+use crate::{instances, long_lived};
+use heardof_core::describe::{Described, describe};
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::transfer::passes_on;
+use heardof_core::trace::Header;
+use heardof_core::value::digest_bytes;
+use heardof_core::{Pid, Process};
+use heardof_log::shared::{channel, known, panic_message, random_number, thread};
+use heardof_log::{Error, MAX_QUEUED, Pending};
+use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, serve};
+use heardof_node::LongLived;
+use std::fmt::Display;
+use std::marker::PhantomData;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The time-out of a request, unless [`Runtime::with_timeout`] sets another.
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The settings of a process.
+#[must_use = "the process runs only after `start`"]
+pub struct Builder<P> {
+    cluster: Cluster,
+    id: usize,
+    storage: Option<PathBuf>,
+    recording: Option<PathBuf>,
+    queue_limit: usize,
+    on_event: Box<dyn FnMut(&Event) + Send>,
+    algorithm: PhantomData<fn() -> P>,
+}
+
+impl<P> std::fmt::Debug for Builder<P> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Builder(p{} of {})", self.id, self.cluster.name)
+    }
+}
+
+impl<P: Described> Runtime<P> {
+    /// Process `id` of the cluster. The cluster has the addresses, the transport (TCP or TLS), the round time-out and the parameters.
+    pub fn builder(cluster: Cluster, id: usize) -> Builder<P> {
+        let on_event = Box::new(move |event: &Event| eprintln!("p{id}: {event}"));
+        Builder { cluster, id, storage: None, recording: None, queue_limit: MAX_QUEUED, on_event, algorithm: PhantomData }
+    }
+}
+
+/// The settings after they were checked against the algorithm.
+struct Checked<P: Process> {
+    algorithm: Algorithm,
+    me: Pid,
+    parameters: P::Parameters,
+    options: ServeOptions,
+}
+
+fn failed(why: impl Display) -> Error {
+    Error::Failed(why.to_string())
+}
+
+impl<P: Described> Builder<P> {
+    /// Keeps the durable state in this directory, so that the process can restart. Without one, its peers refuse it after a restart.
+    pub fn storage(self, directory: impl Into<PathBuf>) -> Self {
+        Builder { storage: Some(directory.into()), ..self }
+    }
+
+    /// Records the rounds of a long-lived algorithm in this file, for `replay`. It must be set from the first start on.
+    pub fn record(self, file: impl Into<PathBuf>) -> Self {
+        Builder { recording: Some(file.into()), ..self }
+    }
+
+    /// Refuses requests while this many bytes of them have no answer. The default is [`MAX_QUEUED`].
+    pub fn queue_limit(self, bytes: usize) -> Self {
+        Builder { queue_limit: bytes.max(1), ..self }
+    }
+
+    /// Reports events to this function, on the thread of the process. The default prints them to standard error.
+    pub fn on_event(self, on_event: impl FnMut(&Event) + Send + 'static) -> Self {
+        Builder { on_event: Box::new(on_event), ..self }
+    }
+
+    /// Starts an algorithm that runs for ever. `input` is that of `init`, and is ignored after a restart.
+    ///
+    /// Completes when the process has recovered its state. The first start completes only when all processes are up, because each has to
+    /// confirm that this one has not lost an earlier state.
+    ///
+    /// # Errors
+    /// [`Error::Failed`] with the cause, such as an address in use, the directory of another process, or a lost state.
+    pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
+        let Checked { algorithm, me, parameters, options } = match self.check("long-lived") {
+            Ok(checked) => checked,
+            Err(error) => return known(Err(error)),
+        };
+        let header = Header::of::<P>(algorithm.fingerprint(), &self.cluster.name, me, self.cluster.n(), &parameters, &input);
+        let mut extensions = Extensions::default();
+        extensions.long_lived = Some(LongLived::of(&algorithm));
+        extensions.recording = self.recording.clone().map(|file| (file, header));
+        let driver = long_lived::Driver::new(parameters, input, random_number());
+        let feed = driver.batcher.feed.clone();
+        self.spawn(me, options, extensions, driver, feed)
+    }
+
+    /// Starts an algorithm that decides once, for any number of instances. Completes like [`start`](Builder::start).
+    ///
+    /// When a peer has started an instance, `join` gives the input of this process. With `None` it stays out until its own
+    /// [`propose`](Runtime::propose).
+    ///
+    /// # Errors
+    /// As for [`start`](Builder::start).
+    pub fn start_instances(self, join: impl FnMut(u64) -> Option<P::Input> + Send + 'static) -> Pending<Runtime<P, Instances>> {
+        let Checked { algorithm, me, parameters, options } = match self.check("instances") {
+            Ok(_) if self.recording.is_some() => return known(Err(failed("`record` needs a long-lived algorithm: call `start`"))),
+            Ok(checked) => checked,
+            Err(error) => return known(Err(error)),
+        };
+        let mut extensions = Extensions::default();
+        extensions.withholds_outputs = !passes_on(&algorithm);
+        self.spawn(me, options, extensions, instances::Driver::new(parameters, Box::new(join)), Arc::default())
+    }
+
+    fn check(&self, mode: &str) -> Result<Checked<P>, Error> {
+        let (cluster, algorithm) = (&self.cluster, describe::<P>().map_err(failed)?);
+        if cluster.transport == TransportKind::Udp {
+            return Err(failed(
+                cluster.problem("expected transport = \"tcp\" or \"tls\", found \"udp\", which loses large messages".into()),
+            ));
+        }
+        let assumed = cluster.accepts(&algorithm, self.storage.is_some()).map_err(failed)?;
+        // Processes and directories of the two modes refuse each other.
+        let mut options = ServeOptions::new(digest_bytes(format!("{:016x} runtime 1 {mode}", algorithm.fingerprint()).as_bytes()));
+        (options.storage, options.seed) = (self.storage.clone(), random_number());
+        // If synchrony is assumed, no process runs ahead of the clock.
+        options.grace = (!assumed.is_empty()).then_some(cluster.round_timeout);
+        Ok(Checked { me: cluster.process(self.id).map_err(failed)?, parameters: cluster.parameters().map_err(failed)?, algorithm, options })
+    }
+
+    fn spawn<M, W>(self, me: Pid, options: ServeOptions, mut extensions: Extensions, work: W, feed: Arc<Feed>) -> Pending<Runtime<P, M>>
+    where
+        M: Mode + 'static,
+        W: Work<P, Job = M::Job<P>> + Send + 'static,
+    {
+        let Builder { cluster, queue_limit, on_event, .. } = self;
+        let inbox = Arc::new(Inbox::new(queue_limit));
+        let runtime = Runtime::new(inbox.clone(), feed, DEFAULT_TIMEOUT);
+        extensions.checks_amnesia = true;
+        let (sender, pending) = channel();
+        let mut worker = Worker::new(work, inbox, extensions, on_event);
+        worker.starter = Some(Box::new((sender, runtime)));
+        let process = move || {
+            let served = catch_unwind(AssertUnwindSafe(|| serve(&cluster, me, &options, &mut worker)));
+            let error = match served {
+                Ok(Ok(_)) => worker.failure.take().unwrap_or(Error::Closed),
+                Ok(Err(error)) => failed(error),
+                Err(panic) => failed(format!("a callback panicked: {}", panic_message(&*panic))),
+            };
+            worker.inbox.end(&error, |unaccepted| worker.work.end(&error, unaccepted));
+            worker.starter.into_iter().for_each(|starter| starter.complete(Err(error.clone())));
+        };
+        thread("heardof").spawn(process).map_or_else(|error| known(Err(failed(error))), |_| pending)
+    }
+}

@@ -1,0 +1,151 @@
+//! The commands in a stream of batches, each once. For example, the batches 0..2 and 0..3 of one origin give three commands.
+
+use crate::batch::{HEADER, RawBatch};
+use crate::inbox::wait_in;
+use heardof_log::shared::{self, Sender, known, lock};
+use heardof_log::{Error, Pending};
+use serde::{Serialize, de::DeserializeOwned};
+use std::marker::PhantomData;
+use std::sync::{Arc, Mutex};
+
+/// The batches of the stream that have new commands, shared by all readers.
+#[derive(Default)]
+pub(crate) struct Feed(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    runs: Vec<Run>,
+    readers: Vec<Sender<()>>,
+    end: Option<Error>,
+}
+
+/// The new commands of a batch.
+#[derive(Clone)]
+pub(crate) struct Run {
+    pub(crate) batch: RawBatch,
+    /// How many commands at its start are repeated.
+    pub(crate) repeated: u64,
+    /// The index of the first new one among all commands.
+    pub(crate) index: u64,
+}
+
+impl Run {
+    pub(crate) fn end(&self) -> u64 {
+        self.index + (self.batch.end - self.batch.first - self.repeated)
+    }
+}
+
+impl Feed {
+    /// Appends runs. Their readers learn of it when the result is dropped.
+    pub(crate) fn extend(&self, runs: &[Run]) -> Wakeup {
+        let mut state = lock(&self.0);
+        state.runs.extend_from_slice(runs);
+        Wakeup(std::mem::take(&mut state.readers))
+    }
+
+    pub(crate) fn end(&self, error: &Error) -> Wakeup {
+        let mut state = lock(&self.0);
+        state.end = Some(error.clone());
+        Wakeup(std::mem::take(&mut state.readers))
+    }
+}
+
+/// Wakes readers when it is dropped.
+pub(crate) struct Wakeup(Vec<Sender<()>>);
+
+impl Drop for Wakeup {
+    fn drop(&mut self) {
+        self.0.drain(..).for_each(|reader| _ = reader.send(Ok(())));
+    }
+}
+
+/// A reader of the committed commands, in the order that all processes agree on: see [`Runtime::commands`](crate::Runtime::commands). It
+/// buffers nothing, so it may be arbitrarily slow.
+pub struct Commands<T> {
+    feed: Arc<Feed>,
+    /// The index of the next command.
+    index: u64,
+    /// The run that has it, and its position there.
+    current: Option<(Run, usize)>,
+    command: PhantomData<fn() -> T>,
+}
+
+impl<T> std::fmt::Debug for Commands<T> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Commands(from {})", self.index)
+    }
+}
+
+impl<T: Serialize + DeserializeOwned> Commands<T> {
+    pub(crate) fn new(feed: Arc<Feed>) -> Commands<T> {
+        Commands { feed, index: 0, current: None, command: PhantomData }
+    }
+
+    /// Continues at this index.
+    #[must_use]
+    pub fn from(self, index: u64) -> Commands<T> {
+        Commands { index, current: None, ..self }
+    }
+
+    /// The next command and its index. Dropping the future loses nothing.
+    ///
+    /// # Errors
+    /// As for [`try_next`](Commands::try_next).
+    pub async fn next(&mut self) -> Result<(u64, T), Error> {
+        loop {
+            match self.try_next()? {
+                Some(next) => return Ok(next),
+                None => self.more().await?,
+            }
+        }
+    }
+
+    /// Like [`next`](Commands::next), but blocks this thread.
+    ///
+    /// # Errors
+    /// As for [`try_next`](Commands::try_next).
+    pub fn wait(&mut self) -> Result<(u64, T), Error> {
+        loop {
+            match self.try_next()? {
+                Some(next) => return Ok(next),
+                None => self.more().wait()?,
+            }
+        }
+    }
+
+    /// The next command, if this process has it. It has every command whose `submit` has completed here.
+    ///
+    /// # Errors
+    /// After the last command of a process that has ended. Also if the command cannot be decoded as `T`: it is never skipped.
+    pub fn try_next(&mut self) -> Result<Option<(u64, T)>, Error> {
+        if self.current.as_ref().is_none_or(|(run, _)| run.end() <= self.index) {
+            self.current = self.find()?;
+        }
+        let Some((run, position)) = &mut self.current else { return Ok(None) };
+        let (index, mut after) = (self.index, *position);
+        let bytes = run.batch.command(&mut after).expect("a run has a command for each of its indices");
+        let command = shared::decode(bytes).map_err(|error| Error::Failed(format!("command {index} cannot be decoded: {error}")))?;
+        (*position, self.index) = (after, index + 1);
+        Ok(Some((index, command)))
+    }
+
+    fn find(&self) -> Result<Option<(Run, usize)>, Error> {
+        let state = lock(&self.feed.0);
+        let Some(run) = state.runs.get(state.runs.partition_point(|run| run.end() <= self.index)).cloned() else {
+            return state.end.clone().map_or(Ok(None), Err);
+        };
+        drop(state);
+        let mut position = HEADER;
+        (0..run.repeated + (self.index - run.index)).for_each(|_| _ = run.batch.command(&mut position));
+        Ok(Some((run, position)))
+    }
+
+    /// Completes when the feed may have the next command, or has ended.
+    fn more(&self) -> Pending<()> {
+        let mut state = lock(&self.feed.0);
+        if state.end.is_some() || state.runs.last().is_some_and(|run| run.end() > self.index) {
+            return known(Ok(()));
+        }
+        wait_in(&mut state.readers)
+    }
+}

@@ -1,0 +1,36 @@
+//! What a process reports to its operator, for example "starting: waiting for p2".
+
+use heardof_core::Pid;
+use heardof_net::Refused;
+use heardof_node::Alarm;
+use std::fmt;
+
+/// An event for the operator.
+#[derive(Clone, PartialEq, Debug)]
+#[non_exhaustive]
+pub enum Event {
+    /// The process starts for the first time, and these peers have not answered yet.
+    WaitingFor(Vec<Pid>),
+    /// It refuses a peer. Reported once for each peer and reason.
+    Refused(Refused),
+    /// An instance has stopped at this process.
+    Alarm {
+        /// Its number.
+        instance: u64,
+        /// Why.
+        alarm: Alarm,
+    },
+}
+
+impl fmt::Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Event::WaitingFor(peers) => {
+                let peers: Vec<String> = peers.iter().map(Pid::to_string).collect();
+                write!(f, "starting: waiting for {}; the first start needs all processes", peers.join(", "))
+            }
+            Event::Refused(refused) => write!(f, "{refused}"),
+            Event::Alarm { instance, alarm } => write!(f, "instance {instance}: {alarm}"),
+        }
+    }
+}

@@ -1,0 +1,47 @@
+//! Runs any algorithm as a service in your program. A [`Runtime`] is the handle of one process of a cluster. Its methods return a
+//! [`Pending`] answer: `.await` it in async code, or [`wait`](Pending::wait) for it in a thread.
+//!
+//! ```
+//! use heardof_algorithms::Raft;
+//! use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
+//!
+//! # let reserved = heardof_net::reserve_addresses(1)?;
+//! # let addresses = reserved.to_vec();
+//! let cluster = Cluster::local("demo", TransportKind::Tcp, addresses);
+//! let raft = Runtime::<Raft<Batch<String>>>::builder(cluster, 0).start(()).wait()?;
+//! let index = raft.submit("hello".to_string()).wait()?;
+//! assert_eq!(raft.commands().wait()?, (index, "hello".to_string()));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! | the algorithm | start it with | then call |
+//! |---|---|---|
+//! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
+//! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands) |
+//! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
+//!
+//! The process runs in a thread of its own. It reports only what is durable, if it has [storage](Builder::storage).
+
+mod batch;
+mod batcher;
+mod builder;
+mod commands;
+mod event;
+mod handle;
+mod inbox;
+mod instances;
+mod long_lived;
+mod outputs;
+mod payload;
+mod service;
+
+pub use batch::Batch;
+pub use batcher::MAX_BATCH;
+pub use builder::{Builder, DEFAULT_TIMEOUT};
+pub use commands::Commands;
+pub use event::Event;
+pub use handle::{Instances, LongLived, Mode, Runtime};
+pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
+pub use heardof_net::{Cluster, TransportKind};
+pub use outputs::Outputs;
+pub use payload::Payload;

@@ -1,0 +1,230 @@
+//! Drives the one instance of a long-lived algorithm: offers it requests, one at a time, and reports its durable states. For example,
+//! `submit` becomes a batch in the node's slot, and is answered when the stream has that batch.
+
+use crate::batch::RawBatch;
+use crate::batcher::Batcher;
+use crate::inbox::{Ticket, timed_out};
+use crate::service::Work;
+use heardof_core::process::Rounds;
+use heardof_core::{Pid, Process};
+use heardof_log::Error;
+use heardof_log::shared::panic_message;
+use heardof_node::{Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Offer, Status};
+use std::collections::VecDeque;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+const INSTANCE: InstanceId = 0;
+
+pub enum Job<P: Process> {
+    Request(P::Request, Ticket<()>),
+    /// An encoded command, and how a batch becomes a request.
+    Command(Vec<u8>, Ticket<u64>, Wrap<P>),
+    Watch(Box<dyn Watch<P>>),
+}
+
+pub struct Wrap<P: Process>(pub(crate) fn(RawBatch) -> P::Request);
+
+/// A caller that waits for a state.
+pub trait Watch<P>: Send {
+    /// Returns whether it goes on waiting.
+    fn look(&mut self, state: &P) -> bool;
+    /// Returns whether it goes on waiting.
+    fn tick(&mut self, now: u64) -> bool;
+    fn fail(&mut self, error: Error);
+}
+
+pub(crate) struct Watcher<F, T>(pub(crate) F, pub(crate) Ticket<T>);
+
+impl<P, T: Send, F: FnMut(&P) -> Option<T> + Send> Watch<P> for Watcher<F, T> {
+    fn look(&mut self, state: &P) -> bool {
+        // The function only reads the state, so a panic leaves it whole.
+        let seen = catch_unwind(AssertUnwindSafe(|| self.0(state))).map_err(|panic| Error::Panicked(panic_message(&*panic)));
+        seen.transpose().map(|answer| self.1.answer(answer)).is_none()
+    }
+    fn tick(&mut self, now: u64) -> bool {
+        if self.1.is_overdue(now) {
+            self.1.answer(Err(timed_out()));
+        }
+        !self.1.is_abandoned()
+    }
+    fn fail(&mut self, error: Error) {
+        self.1.answer(Err(error));
+    }
+}
+
+/// What the node's slot for a request holds.
+enum Slot {
+    Free,
+    Request(Ticket<()>),
+    Batch(RawBatch),
+}
+
+pub(crate) struct Driver<P: Process> {
+    /// The parameters and the input, until the instance starts.
+    initial: Option<(P::Parameters, P::Input)>,
+    requests: VecDeque<(P::Request, Ticket<()>)>,
+    pub(crate) batcher: Batcher,
+    wrap: Option<Wrap<P>>,
+    slot: Slot,
+    watches: Vec<Box<dyn Watch<P>>>,
+    /// The round whose state all watches have seen.
+    watched: Option<u64>,
+    /// How many elements of the stream were reported.
+    reported: usize,
+}
+
+impl<P: Process> Driver<P> {
+    pub(crate) fn new(parameters: P::Parameters, input: P::Input, origin: u64) -> Driver<P> {
+        let (initial, batcher, slot) = (Some((parameters, input)), Batcher::new(origin), Slot::Free);
+        Driver { initial, requests: VecDeque::new(), batcher, wrap: None, slot, watches: vec![], watched: None, reported: 0 }
+    }
+
+    /// Reports a durable state.
+    fn report(&mut self, state: &P) -> Result<(), Error> {
+        if let Some(stream) = state.heardof_stream() {
+            if stream.length() < self.reported {
+                let (now, before) = (stream.length(), self.reported);
+                return Err(Error::Failed(format!("the output has shrunk from {before} to {now} elements, but a stream may only grow")));
+            }
+            let mut batches = vec![];
+            for index in std::mem::replace(&mut self.reported, stream.length())..stream.length() {
+                stream.visit_element(index, &mut |part| batches.extend(part.downcast_ref::<RawBatch>().cloned()));
+            }
+            self.batcher.commit(batches)?;
+        }
+        self.watches.retain_mut(|watch| watch.look(state));
+        Ok(())
+    }
+
+    /// Frees the slot if its request has had its chance.
+    fn settle_slot(&mut self, node: &Node<P>) {
+        let phase = |round: u64| round / P::Rounds::len() as u64;
+        let has_ended = |read| node.round(INSTANCE).is_some_and(|current| phase(current) > phase(read));
+        match (&mut self.slot, node.offer()) {
+            (Slot::Request(ticket), Offer::Read { .. }) => ticket.answer(Ok(())),
+            // A batch may reach the stream until the end of its phase. Only then is it offered again.
+            (Slot::Batch(batch), Offer::Read { round }) if has_ended(round) => self.batcher.was_read(batch),
+            (Slot::Batch(batch), Offer::Waiting) if self.batcher.outdates(batch) => {}
+            _ => return,
+        }
+        self.slot = Slot::Free;
+    }
+
+    /// Fills the free slot. Returns whether the node has got a request.
+    fn offer(&mut self, node: &mut Node<P>, now: u64) -> bool {
+        let (request, attempt) = if let Some((request, ticket)) = self.requests.pop_front() {
+            self.slot = Slot::Request(ticket);
+            (request, Attempt::First)
+        } else if let Some(Wrap(wrap)) = self.wrap
+            && let Some((batch, attempt)) = self.batcher.batch()
+        {
+            self.slot = Slot::Batch(batch.clone());
+            (wrap(batch), attempt)
+        } else {
+            if node.offer() == Offer::Waiting {
+                node.handle_offer(now, None, Attempt::Retry, &mut NoApp);
+            }
+            return false;
+        };
+        node.handle_offer(now, Some(request), attempt, &mut NoApp);
+        true
+    }
+
+    fn abort_requests(&mut self, error: &Error) {
+        if let Slot::Request(mut ticket) = std::mem::replace(&mut self.slot, Slot::Free) {
+            ticket.answer(Err(Error::Unknown));
+        }
+        self.requests.drain(..).for_each(|(_, mut ticket)| ticket.answer(Err(error.clone())));
+        self.batcher.abort(error);
+    }
+}
+
+impl<P: Process> App<P> for Driver<P> {
+    fn join(&mut self, _: InstanceId) -> Join<P> {
+        Join::No
+    }
+    fn decided(&mut self, _: InstanceId, _: &P, _: Option<Pid>) {}
+}
+
+impl<P: Process> Work<P> for Driver<P> {
+    type Job = Job<P>;
+
+    fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        let Some((parameters, input)) = self.initial.take().filter(|_| node.status(INSTANCE).is_none()) else { return Ok(()) };
+        node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp).map_err(|error| Error::Failed(error.to_string()))
+    }
+
+    fn accept(&mut self, job: Job<P>, node: &mut Node<P>, now: u64) {
+        match job {
+            Job::Request(request, mut ticket) => {
+                ticket.is_overdue(now);
+                self.requests.push_back((request, ticket));
+            }
+            Job::Command(_, mut ticket, _) if node.state(INSTANCE).is_some_and(|state| state.heardof_stream().is_none()) => {
+                ticket.answer(Err(Error::Refused("`submit` needs an `#[output]` field that is a `Vec` with the batches".into())));
+            }
+            Job::Command(command, mut ticket, wrap) => {
+                ticket.is_overdue(now);
+                self.wrap = Some(wrap);
+                self.batcher.push(command, ticket);
+            }
+            Job::Watch(watch) => {
+                self.watched = None;
+                self.watches.push(watch);
+            }
+        }
+    }
+
+    fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error> {
+        // The state of a stopped instance may be half updated. Its alarm ends the process.
+        let is_whole = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
+        let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return Ok(false) };
+        if std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched {
+            self.report(state)?;
+        }
+        self.settle_slot(node);
+        if node.status(INSTANCE) == Some(Status::Retired) {
+            self.abort_requests(&Error::Refused("the algorithm has halted".into()));
+        }
+        Ok(matches!(self.slot, Slot::Free) && self.offer(node, now))
+    }
+
+    fn expire(&mut self, now: u64) {
+        // The request stays in the slot: the algorithm may have read it in the current round.
+        if let Slot::Request(ticket) = &mut self.slot
+            && ticket.is_overdue(now)
+        {
+            ticket.answer(Err(Error::Unknown));
+        }
+        self.requests.retain_mut(|(_, ticket)| {
+            let is_overdue = ticket.is_overdue(now);
+            if is_overdue {
+                ticket.answer(Err(timed_out()));
+            }
+            !is_overdue
+        });
+        self.batcher.expire(now);
+        self.watches.retain_mut(|watch| watch.tick(now));
+    }
+
+    fn is_busy(&self) -> bool {
+        !matches!(self.slot, Slot::Free) || !self.requests.is_empty() || !self.batcher.is_empty()
+    }
+
+    fn alarm(&mut self, _: InstanceId, alarm: &Alarm) -> Result<(), Error> {
+        Err(Error::Failed(alarm.to_string()))
+    }
+
+    fn end(&mut self, error: &Error, unaccepted: Vec<Job<P>>) {
+        self.abort_requests(error);
+        for job in unaccepted {
+            match job {
+                Job::Request(_, mut ticket) => ticket.answer(Err(error.clone())),
+                Job::Command(_, mut ticket, _) => ticket.answer(Err(error.clone())),
+                Job::Watch(watch) => self.watches.push(watch),
+            }
+        }
+        self.watches.drain(..).for_each(|mut watch| watch.fail(error.clone()));
+        self.batcher.feed.end(error);
+    }
+}

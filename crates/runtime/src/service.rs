@@ -1,0 +1,181 @@
+//! The thread of a process: what is the same for long-lived algorithms and for instances. For example, it completes `start` when the node
+//! is admitted, and gives open requests time to finish after `close`.
+
+use crate::event::Event;
+use crate::inbox::Inbox;
+use heardof_core::{Pid, Process};
+use heardof_log::Error;
+use heardof_log::shared::Sender;
+use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
+use heardof_node::{Alarm, App, InstanceId, Join, Node};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How often deadlines are checked while requests are open.
+const DEADLINE_TICK: Duration = Duration::from_millis(10);
+/// How long open requests may take after `close`, in nanoseconds.
+const CLOSING_TIME: u64 = 2_000_000_000;
+/// When a process first reports that it waits for peers, and at which intervals it repeats that, in nanoseconds.
+const WAITING_REPORTS: (u64, u64) = (1_000_000_000, 10_000_000_000);
+
+/// The part that depends on the mode.
+pub(crate) trait Work<P: Process>: App<P> {
+    type Job;
+    /// Called once, after recovery.
+    fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error>;
+    fn accept(&mut self, job: Self::Job, node: &mut Node<P>, now: u64);
+    /// Answers what is durable, and passes on what waits. Returns whether the node has got new work.
+    fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error>;
+    fn expire(&mut self, now: u64);
+    /// Whether requests are open that can still complete.
+    fn is_busy(&self) -> bool;
+    /// An error ends the process.
+    fn alarm(&mut self, instance: InstanceId, alarm: &Alarm) -> Result<(), Error>;
+    /// Answers the open jobs, and those that were never accepted.
+    fn end(&mut self, error: &Error, unaccepted: Vec<Self::Job>);
+}
+
+/// The caller of `start`, and the handle that it gets.
+pub(crate) trait Starter: Send {
+    fn complete(self: Box<Self>, result: Result<(), Error>);
+    fn has_given_up(&self) -> bool;
+}
+
+impl<H: Send> Starter for (Sender<H>, H) {
+    fn complete(self: Box<Self>, result: Result<(), Error>) {
+        let (sender, handle) = *self;
+        // If nobody takes the handle, dropping it ends the process.
+        let _ = sender.send(result.map(|()| handle));
+    }
+    fn has_given_up(&self) -> bool {
+        self.0.is_closed()
+    }
+}
+
+pub(crate) struct Worker<W, J> {
+    pub(crate) work: W,
+    pub(crate) inbox: Arc<Inbox<J>>,
+    extensions: Extensions,
+    pub(crate) starter: Option<Box<dyn Starter>>,
+    on_event: Box<dyn FnMut(&Event) + Send>,
+    pub(crate) failure: Option<Error>,
+    jobs: Vec<J>,
+    waker: Option<Waker>,
+    closes_at: Option<u64>,
+    expires_at: u64,
+    reports_at: u64,
+}
+
+impl<W, J> Worker<W, J> {
+    pub(crate) fn new(work: W, inbox: Arc<Inbox<J>>, extensions: Extensions, on_event: Box<dyn FnMut(&Event) + Send>) -> Self {
+        let (starter, failure, waker, closes_at) = (None, None, None, None);
+        let reports_at = WAITING_REPORTS.0;
+        Worker { work, inbox, extensions, starter, on_event, failure, jobs: vec![], waker, closes_at, expires_at: 0, reports_at }
+    }
+
+    /// Keeps the first error.
+    fn check<T: Default>(&mut self, result: Result<T, Error>) -> T {
+        result.unwrap_or_else(|error| {
+            self.failure.get_or_insert(error);
+            T::default()
+        })
+    }
+
+    /// Follows the admission of a process without durable state.
+    fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error> {
+        if let Some(witness) = node.amnesia_witness() {
+            return Err(Error::Failed(format!(
+                "this process has lost its state: {witness} has heard it before, so it could contradict its earlier votes. Start it with \
+                 its storage directory; without that, it must stay down"
+            )));
+        }
+        if node.unconfirmed_peers().is_empty() {
+            self.starter.take().into_iter().for_each(|starter| starter.complete(Ok(())));
+        } else if self.starter.as_ref().is_some_and(|starter| starter.has_given_up()) {
+            return Err(Error::Closed);
+        } else if now >= self.reports_at {
+            self.reports_at = now + WAITING_REPORTS.1;
+            (self.on_event)(&Event::WaitingFor(node.unconfirmed_peers().to_vec()));
+        }
+        Ok(())
+    }
+}
+
+impl<P: Process, W: Work<P>> App<P> for Worker<W, W::Job> {
+    fn join(&mut self, instance: InstanceId) -> Join<P> {
+        self.work.join(instance)
+    }
+    fn decided(&mut self, instance: InstanceId, outputs: &P, told_by: Option<Pid>) {
+        self.work.decided(instance, outputs, told_by);
+    }
+    fn halted(&mut self, instance: InstanceId) {
+        self.work.halted(instance);
+    }
+}
+
+impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
+    fn extensions(&mut self) -> Extensions {
+        std::mem::take(&mut self.extensions)
+    }
+
+    fn begin(&mut self, node: &mut Node<P>) {
+        let begun = self.work.begin(node);
+        self.check(begun);
+    }
+
+    fn turn(&mut self, node: &mut Node<P>, now: u64) -> bool {
+        if !self.inbox.take(&mut self.jobs, self.waker.as_ref()) {
+            self.closes_at.get_or_insert(now + CLOSING_TIME);
+        }
+        self.jobs.drain(..).for_each(|job| self.work.accept(job, node, now));
+        if self.failure.is_none() {
+            let advanced = self.work.advance(node, now);
+            self.check(advanced);
+        }
+        // The waker comes first, or the first job could go unnoticed.
+        if self.starter.is_some() && self.waker.is_some() && self.failure.is_none() {
+            let admitted = self.admit(node, now);
+            self.check(admitted);
+        }
+        if now >= self.expires_at {
+            self.expires_at = now + DEADLINE_TICK.as_nanos() as u64;
+            self.work.expire(now);
+        }
+        self.failure.is_none() && self.closes_at.is_none_or(|at| now < at && self.work.is_busy())
+    }
+
+    fn answer(&mut self, clients: &mut Clients) {
+        if self.waker.is_none() {
+            let waker = clients.waker().map(Some).map_err(|error| Error::Failed(error.to_string()));
+            self.waker = self.check(waker);
+            self.waker.iter().for_each(Waker::wake);
+        }
+    }
+
+    /// The disk has had its turn, so more may be durable now.
+    fn sync(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, NetError> {
+        let advanced = if self.failure.is_none() { self.work.advance(node, now) } else { Ok(false) };
+        self.inbox.announce_room();
+        Ok(self.check(advanced))
+    }
+
+    fn patience(&self) -> Duration {
+        if self.failure.is_some() {
+            Duration::ZERO
+        } else if self.work.is_busy() || self.closes_at.is_some() {
+            DEADLINE_TICK
+        } else {
+            Duration::MAX
+        }
+    }
+
+    fn alarm(&mut self, instance: InstanceId, alarm: &Alarm) {
+        (self.on_event)(&Event::Alarm { instance, alarm: alarm.clone() });
+        let survived = self.work.alarm(instance, alarm);
+        self.check(survived);
+    }
+
+    fn refused(&mut self, refused: &Refused) {
+        (self.on_event)(&Event::Refused(refused.clone()));
+    }
+}

@@ -1,0 +1,1 @@
+//! Runtimes on loopback.
