@@ -16,4 +16,5 @@ mod sometimes;
 mod soundness;
 mod threads;
 mod tlc;
+mod transfer;
 mod twin;

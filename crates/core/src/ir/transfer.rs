@@ -7,10 +7,11 @@
 //! * it speaks of **each process by itself**: of its state, of the first states, of fields never assigned; or
 //! * it speaks of **outputs that stay**: fields that never change once set. At the latest of the rounds r_i every output of the cut is
 //!   set to the same, and perhaps others are as well; so a claim that stays true when outputs are taken back is true of the cut.
-//!   (Termination, that *in the end* something is so, has to stay true when outputs are added.)
+//!   (Termination, that *in the end* something is so, has to stay true when outputs are added.) A *stream*, a sequence that only grows, is
+//!   such an output element by element: in the cut it is a prefix of its value in lock-step. So are sets and maps that only grow.
 //!
-//! And where outputs are handed on, what a process is told may be the outputs of another. A claim that relies on whose they are transfers only
-//! if the text says that all are equal, or that nothing is handed on (`TRANSFERABLE`).
+//! And where outputs are handed on, what a process is told may be the outputs of another. A claim that relies on whose they are, or
+//! on who has them, transfers only if nothing is handed on (`TRANSFERABLE`).
 //!
 //! Everything else holds in lock-step only, as far as the text tells. That a field never changes once set is what a property of two
 //! states says, such as `irrevocability`; it has to be proved, and so have the claims themselves.
@@ -18,7 +19,8 @@
 //! An operation without a rule here is judged by its effects: the result is unknown unless it reads nothing that changes in a run.
 //!
 //! Passes: `flat` puts helpers in their place and renames closures' parameters apart; `trend` finds what a formula does when outputs are
-//! set; `handed` finds what relies on outputs being equal; [`transfers`] puts them together.
+//! set, with the help of `conditions` and `growing`; `handed` and `owners` find what handing outputs on may break;
+//! [`transfers`] puts them together.
 //!
 //! Worked example:
 //! `s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(), s[i].decision() == s[j].decision()))` is
@@ -26,8 +28,11 @@
 //! only become true, and where it is true in the cut both decisions are fixed. So agreement transfers.
 //! `s.forall_pairs(|i, j| s[i].x == s[j].x)` does not: `x` changes, and the two may be in different rounds.
 
+mod conditions;
 mod flat;
+mod growing;
 mod handed;
+mod owners;
 #[cfg(test)]
 mod tests;
 mod trend;
@@ -37,7 +42,6 @@ use super::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
 use handed::{Alternative, alternatives};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use trend::trend;
 
 /// Where a claim holds, and why.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -46,7 +50,7 @@ pub enum Transfer {
     Local,
     /// In the asynchronous system, too: it speaks of outputs that never change once set.
     Outputs {
-        /// The outputs, each with the property that says so.
+        /// The outputs, each with the property that says so. For a collection that only grows, `each element: ` precedes that name.
         once: BTreeMap<String, String>,
     },
     /// In lock-step only.
@@ -98,7 +102,7 @@ fn is_claim(kind: &SpecKind) -> bool {
 /// it if they hold in lock-step, unless processes are told outputs that are not theirs. An ill-typed algorithm has none.
 pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
     let Ok(typed) = Typed::new(algorithm) else { return vec![] };
-    let reading = Reading { unequal: BTreeSet::new(), ..Reading::new(&typed) };
+    let reading = Reading::new(&typed).without_forwarding();
     let is_told = |spec: &&Spec| {
         let Ok(body) = flat::flat(&typed, &spec.function) else { return false };
         spec.kind == SpecKind::Property && reading.transfer(spec).holds() && handed::reads_only_outputs(&reading, &body)
@@ -121,7 +125,7 @@ pub fn forwarding_terminates(typed: &Typed) -> bool {
 /// [`passes_on`] for a typed program.
 fn forwards_outputs(typed: &Typed) -> bool {
     let with = Reading::new(typed);
-    let without = Reading { unequal: BTreeSet::new(), ..with.clone() };
+    let without = with.clone().without_forwarding();
     let mut claims = typed.specs.iter().filter(|spec| is_claim(&spec.kind));
     typed.source.transferable && !claims.any(|spec| without.transfer(spec).holds() && !with.transfer(spec).holds())
 }
@@ -134,6 +138,10 @@ struct Reading<'a> {
     constant: BTreeSet<&'static str>,
     /// The fields that never change once set, each with the property that says so.
     once: BTreeMap<String, String>,
+    /// The sequences, sets and maps that only grow, each with the property that says so.
+    growing: BTreeMap<String, String>,
+    /// The outputs that are handed on.
+    forwarded: BTreeSet<&'static str>,
     /// The outputs that are handed on although nothing says that they are equal.
     unequal: BTreeSet<&'static str>,
 }
@@ -143,9 +151,17 @@ impl<'a> Reading<'a> {
         let state = Ty::of(&typed.source.state);
         let fields = typed.source.fields.iter().map(|f| f.name);
         let constant = fields.filter(|f| !typed.rounds.iter().any(|r| assigns(&r.update, &state, f))).collect();
-        let once = typed.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step);
-        let once = once.filter_map(|s| Some((set_once(s, &flat::flat(typed, &s.function).ok()?)?, s.name.clone()))).collect();
-        Reading { typed, constant, once, unequal: handed::unequal(typed) }
+        let (mut once, mut growing) = (BTreeMap::new(), BTreeMap::new());
+        for spec in typed.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step) {
+            let Ok(body) = flat::flat(typed, &spec.function) else { continue };
+            once.extend(set_once(spec, &body).map(|field| (field, spec.name.clone())));
+            growing.extend(growing::declared(spec, &body).into_iter().map(|field| (field.to_string(), spec.name.clone())));
+        }
+        Reading { typed, constant, once, growing, forwarded: handed::forwarded(typed), unequal: handed::unequal(typed) }
+    }
+
+    fn without_forwarding(self) -> Self {
+        Reading { forwarded: BTreeSet::new(), unequal: BTreeSet::new(), ..self }
     }
 
     fn transfer(&self, spec: &Spec) -> Transfer {
@@ -159,8 +175,7 @@ impl<'a> Reading<'a> {
             SpecKind::Invariant(Boundary::Phase) => one_round,
             _ => true,
         };
-        let relied_on = handed::relied_on(self, spec, &body);
-        let trend = trend(self, &body, &[]);
+        let trend = trend::of_formula(self, &body);
         let once = || Transfer::Outputs { once: self.outputs(&body) };
         let own_rounds = match (&spec.kind, spec.speaks) {
             (SpecKind::Termination, Speaks::State) if trend.grows => once(),
@@ -172,13 +187,20 @@ impl<'a> Reading<'a> {
             (_, Speaks::Step) => Transfer::LockStep { reason: "it refers to a round that several processes take at once".into() },
             _ => Transfer::LockStep { reason: self.reason(&body) },
         };
-        if !own_rounds.holds() || relied_on.is_empty() {
+        if !own_rounds.holds() {
             return own_rounds;
         }
-        let outputs = quoted(relied_on);
+        let (unequal, owned) = (handed::relied_on(self, spec, &body), owners::relied_on(self, spec, &body));
+        let cause = if !unequal.is_empty() {
+            format!("no property states that {} is the same at all processes", quoted(unequal))
+        } else if owned.iter().any(|output| !self.unequal.contains(output)) {
+            format!("it depends on which processes have {}", quoted(owned))
+        } else {
+            return own_rounds;
+        };
         Transfer::LockStep {
             reason: format!(
-                "no property states that {outputs} is the same at all processes, and a late process may be sent the output of another. \
+                "{cause}, and a late process may be sent the output of another. \
                  The commands do not forward it; for a driver of your own write `const TRANSFERABLE: bool = false`"
             ),
         }
@@ -314,20 +336,24 @@ impl Reading<'_> {
     fn outputs(&self, e: &Expr) -> BTreeMap<String, String> {
         let mut found = BTreeMap::new();
         self.looks(e, &mut |look| {
-            if let Look::Field(Read { field, .. }) = look
-                && let Some(by) = self.once.get(field)
-            {
-                found.insert(field.to_string(), by.clone());
+            if let Look::Field(Read { field, .. }) = look {
+                let by = self.once.get(field).cloned().or_else(|| self.growing.get(field).map(|by| format!("each element: {by}")));
+                found.extend(by.map(|by| (field.to_string(), by)));
             }
         });
         found
     }
 
+    fn reads_growing(&self, e: &Expr) -> bool {
+        e.any(&|e| Read::of(e).is_some_and(|read| self.growing.contains_key(read.field)))
+    }
+
     /// Why a formula that is not local may tell a cut from a lock-step state.
     fn reason(&self, e: &Expr) -> String {
-        let (mut moments, mut changing, mut whole) = (BTreeSet::new(), BTreeSet::new(), false);
+        let (mut moments, mut changing, mut growing, mut whole) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new(), false);
         self.looks(e, &mut |look| match look {
             Look::Moment(op) => drop(moments.insert(op.name())),
+            Look::Field(Read { field, .. }) if self.growing.contains_key(field) => drop(growing.insert(field)),
             Look::Field(Read { field, .. }) if !self.once.contains_key(field) => drop(changing.insert(field)),
             Look::Field(_) | Look::Constant(_) => {}
             Look::Whole => whole = true,
@@ -338,6 +364,8 @@ impl Reading<'_> {
             "it compares whole states of processes that may be in different rounds".into()
         } else if !changing.is_empty() {
             format!("it compares {} of processes that may be in different rounds", quoted(changing))
+        } else if !growing.is_empty() {
+            format!("it may depend on how far {} has grown, which differs between processes in different rounds", quoted(growing))
         } else {
             "an output that is not set yet may make it false".into()
         }

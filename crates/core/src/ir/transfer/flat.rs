@@ -2,8 +2,10 @@
 //!
 //! Worked example: `s.forall(|i| s[i].decision().is_some())` with `fn decision(&self) -> Option<V> { self.decision }` becomes
 //! `s.forall(|i| s[i].decision.is_some())`.
+//!
+//! A value that indexes a sequence of the state may panic where it is bound. It also stays there, as a statement of a block.
 
-use crate::typed::{Effects, Expr, Function, Lambda, Node, Pattern, Typed, Variable};
+use crate::typed::{Effects, Expr, Function, Lambda, Member, Node, Pattern, Ty, Typed, Variable, VecOp};
 use std::collections::BTreeMap;
 
 /// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
@@ -34,6 +36,40 @@ fn depth(e: &Expr) -> usize {
     1 + e.children().into_iter().map(depth).max().unwrap_or(0)
 }
 
+/// Binds the variables of a pattern of names and tuples to the parts of `value`.
+fn bind(pattern: &Pattern, value: Expr, scope: &mut Scope) -> Result<(), String> {
+    match (pattern, &value.ty) {
+        (Pattern::Wild, _) => {}
+        (Pattern::Bind(variable), _) => drop(scope.insert(variable.clone(), value)),
+        (Pattern::Tuple(patterns), Ty::Tuple(types)) => {
+            for (index, (pattern, ty)) in patterns.iter().zip(types).enumerate() {
+                let component = match &value.node {
+                    Node::Tuple(components) => components[index].clone(),
+                    _ => Expr::new(Node::Field(Box::new(value.clone()), Member { index, name: index.to_string() }), ty.clone(), value.at),
+                };
+                bind(pattern, component, scope)?;
+            }
+        }
+        _ => return Err(DESTRUCTURES.into()),
+    }
+    Ok(())
+}
+
+fn indexes_state(e: &Expr) -> bool {
+    e.any(&|e| e.call_of(VecOp::At).or(e.call_of(VecOp::Slice)).is_some() && e.effects().contains(Effects::STATE))
+}
+
+/// `result`, after those of the `bound` values that may panic in a cut.
+fn after(mut bound: Vec<Expr>, result: Expr) -> Expr {
+    bound.retain(indexes_state);
+    if bound.is_empty() {
+        return result;
+    }
+    let (ty, at) = (result.ty.clone(), result.at);
+    bound.push(result);
+    Expr::new(Node::Block(bound), ty, at)
+}
+
 impl Flattener<'_> {
     fn body(&mut self, function: &Function, scope: &Scope) -> Result<Expr, String> {
         let body = function.body.as_ref().map_err(|native| format!("`{}` is native: {native}", function.name))?;
@@ -53,8 +89,9 @@ impl Flattener<'_> {
             }
             Node::Call(callee, args) => {
                 let function = self.typed.function(*callee);
-                let arguments = function.params.iter().cloned().zip(self.all(args, scope)?).collect();
-                return self.body(function, &arguments);
+                let values = self.all(args, scope)?;
+                let arguments = function.params.iter().cloned().zip(values.clone()).collect();
+                return Ok(after(values, self.body(function, &arguments)?));
             }
             Node::Block(items) => return self.block(e, items, scope),
             Node::Match(..) | Node::LetCond(..) => return Err(DESTRUCTURES.into()),
@@ -91,10 +128,10 @@ impl Flattener<'_> {
     fn closure(&mut self, closure: &Lambda, scope: &Scope) -> Result<Lambda, String> {
         let (mut scope, mut params) = (scope.clone(), vec![]);
         for (pattern, ty) in &closure.params {
-            let Pattern::Bind(variable) = pattern else { return Err(DESTRUCTURES.into()) };
-            let fresh = Variable { id: self.next_id, name: variable.name.clone() };
+            let name = pattern.variables().first().map_or_else(|| "_".into(), |variable| variable.name.clone());
+            let fresh = Variable { id: self.next_id, name };
             self.next_id -= 1;
-            scope.insert(variable.clone(), Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at));
+            bind(pattern, Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at), &mut scope)?;
             params.push((Pattern::Bind(fresh), ty.clone()));
         }
         Ok(Lambda { params, body: self.boxed(&closure.body, &scope)? })
@@ -103,12 +140,13 @@ impl Flattener<'_> {
     /// Replaces each variable of a `let` by its value.
     fn block(&mut self, block: &Expr, items: &[Expr], scope: &Scope) -> Result<Expr, String> {
         let Some((last, before)) = items.split_last() else { return Ok(Expr::new(Node::Unit, block.ty.clone(), block.at)) };
-        let mut scope = scope.clone();
+        let (mut scope, mut bound) = (scope.clone(), vec![]);
         for item in before {
-            let Node::Let(Pattern::Bind(variable), value) = &item.node else { return Err(HAS_STATEMENTS.into()) };
+            let Node::Let(pattern, value) = &item.node else { return Err(HAS_STATEMENTS.into()) };
             let value = self.expr(value, &scope)?;
-            scope.insert(variable.clone(), value);
+            bind(pattern, value.clone(), &mut scope)?;
+            bound.push(value);
         }
-        self.expr(last, &scope)
+        Ok(after(bound, self.expr(last, &scope)?))
     }
 }

@@ -1,8 +1,8 @@
 //! Outputs that are handed on, and what relies on all of them being equal.
 //!
 //! A process that has all of its outputs tells them to those that come late, unless `TRANSFERABLE` is false. So what an application is told
-//! may be the outputs of another process. Where a property says that all outputs are equal that makes no difference; elsewhere a claim that
-//! was true of every process by its own rounds may be false of what applications are told.
+//! may be the outputs of another process. So a claim that was true of every process by its own rounds may be false of what applications are
+//! told. Outputs that a property says to be equal are left to `owners`.
 //!
 //! Worked example: `s.forall(|i| s[i].ticket.is_none() || s[i].ticket == Some(i))` is true of a process that draws its own ticket, and
 //! false of a process that is sent the ticket of another. `s.forall(|i| s[i].ticket.is_none_or(|t| t > 0))` is true of both, because it
@@ -13,14 +13,19 @@ use crate::ir::{Boundary, Op, Sort, Speaks, SpecKind};
 use crate::typed::{Builtin, Expr, FunctionOp, Node, OptionOp, SetOp, Spec, SystemOp, Typed, Variable};
 use std::collections::BTreeSet;
 
-/// The outputs that are handed on although no claim of the text says that they are the same for all.
-pub(super) fn unequal(typed: &Typed) -> BTreeSet<&'static str> {
+/// The outputs that are handed on.
+pub(super) fn forwarded(typed: &Typed) -> BTreeSet<&'static str> {
     let outputs = || typed.source.fields.iter().filter(|f| f.output);
     // Nothing is handed on before every output is there.
     if !typed.source.transferable || !outputs().all(|f| matches!(f.sort, Sort::Option(_))) {
         return BTreeSet::new();
     }
-    let outputs: BTreeSet<&'static str> = outputs().map(|f| f.name).collect();
+    outputs().map(|f| f.name).collect()
+}
+
+/// The outputs that are handed on although no claim of the text says that they are the same for all.
+pub(super) fn unequal(typed: &Typed) -> BTreeSet<&'static str> {
+    let outputs = forwarded(typed);
     let always = |s: &&Spec| s.speaks == Speaks::State && matches!(s.kind, SpecKind::Property | SpecKind::Invariant(Boundary::Always));
     let bodies: Vec<Expr> = typed.specs.iter().filter(always).filter_map(|s| flat::flat(typed, &s.function).ok()).collect();
     outputs.iter().filter(|output| !bodies.iter().any(|body| equal(body, output, &outputs))).copied().collect()
@@ -48,7 +53,7 @@ pub(super) fn reads_only_outputs(reading: &Reading<'_>, e: &Expr) -> bool {
     !e.any(&|e| Read::of(e).is_some_and(|read| !is_output(reading, read.field)))
 }
 
-fn is_output(reading: &Reading<'_>, name: &str) -> bool {
+pub(super) fn is_output(reading: &Reading<'_>, name: &str) -> bool {
     reading.typed.source.fields.iter().any(|f| f.output && f.name == name)
 }
 
@@ -90,7 +95,7 @@ fn equal(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
 }
 
 /// The same of what is said of the processes `i` and `j`: `s[i].f == s[j].f`, unless they are the same or an output of theirs is not set.
-fn equal_of_two(e: &Expr, [i, j]: [&Variable; 2], output: &str, outputs: &BTreeSet<&'static str>) -> bool {
+pub(super) fn equal_of_two(e: &Expr, [i, j]: [&Variable; 2], output: &str, outputs: &BTreeSet<&'static str>) -> bool {
     if let Node::Op(Op::And, a, b) = &e.node {
         return equal_of_two(a, [i, j], output, outputs) || equal_of_two(b, [i, j], output, outputs);
     }

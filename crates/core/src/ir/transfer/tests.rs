@@ -162,7 +162,7 @@ fn equal_outputs_may_be_handed_on() {
     let (d_i, d_j) = ("(field (index s i) decision)", "(field (index s j) decision)");
     let d_first = "(field (index s (field (method parameters s) first)) decision)";
     let pairs = |body: &str| format!("(method forall_pairs s (lam (i j) {body}))");
-    let relies = "(op <= (method count s (lam (i) (method is_some (field (index s i) decision)))) 1)";
+    let relies = "(op <= (method len (method image s (lam (i) (field (index s i) decision)))) 2)";
     for (says, equal) in [
         (pairs(&format!("(call implies (op && (method is_some {d_i}) (method is_some {d_j})) (op == {d_i} {d_j}))")), true),
         (pairs(&format!("(op || (op || (method is_none {d_i}) (method is_none {d_j})) (op == {d_i} {d_j}))")), true),
@@ -186,6 +186,34 @@ fn equal_outputs_may_be_handed_on() {
         let found = transfers(&a).pop().expect("the last claim").1;
         assert_eq!(found.holds(), equal, "{says}: {found}");
     }
+}
+
+#[test]
+fn equal_outputs_that_are_handed_on_reach_more_processes() {
+    let (set, own) =
+        ("(method is_some (field (index s i) decision))", "(method is (field (index s i) decision) (field (method initially s i) x))");
+    let at_most_one = format!("(op <= (method count s (lam (i) {set})) 1)");
+    let keeps_input = format!("(method forall s (lam (i) (call implies {set} {own})))");
+    let inputs =
+        |op| format!("(method forall_pairs s (lam (i j) (op {op} (field (method initially s i) x) (field (method initially s j) x))))");
+    let (same, ordered, positive) = (inputs("=="), inputs("<="), "(op > (field (index s i) x) 0)");
+    let table = format!(
+        "
+        {at_most_one} ⟼ LATE
+        {keeps_input} ⟼ LATE
+        (call implies {same} {keeps_input}) ⟼ outputs decision
+        (call implies {ordered} {keeps_input}) ⟼ LATE
+        (op || {same} {keeps_input}) ⟼ LATE
+        (method forall s (lam (i) (call implies {set} {positive}))) ⟼ local
+        (method forall s (lam (i) (op && {positive} (call implies {set} {own})))) ⟼ LATE
+        (method forall s (lam (i) (op && (op > (field (index s i) vote) 0) (not (method is (field (index s i) decision) 0))))) ⟼ local
+        "
+    );
+    let late = "it depends on which processes have `decision`, and a late process may be sent the output of another. \
+        The commands do not forward it; for a driver of your own write `const TRANSFERABLE: bool = false`";
+    let agreement = "(op <= (method len (method image s (lam (i) (field (index s i) decision)))) 1)";
+    check(&handing_on(&[agreement]), &SpecKind::Property, Speaks::State, &table.replace("LATE", late));
+    assert!(passes_on(&handing_on(&[agreement])) && !passes_on(&handing_on(&[agreement, &at_most_one])));
 }
 
 #[test]
