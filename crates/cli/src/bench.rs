@@ -1,5 +1,7 @@
 //! `bench`: decisions per second and their cost, on real sockets.
 
+mod long_lived;
+
 pub use crate::typed::Benched;
 
 use crate::args;
@@ -7,11 +9,12 @@ use crate::check::{admissible, no_parameters};
 use crate::cluster::written;
 use crate::page::Page;
 use crate::page::plot::{Axis, Plot, Series};
-use crate::registry::Registry;
+use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
+use heardof_core::ir::lifetime::Lifetime;
 use heardof_net::{Cluster, Load, Measured, ServeOptions};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -28,18 +31,28 @@ type RunLoaded<'a> = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measur
 /// What is put under load: an algorithm that was registered for it, or that of a file.
 struct Loaded<'a> {
     name: String,
-    /// What names it on the command line.
+    setup: Setup<'a>,
+    run: Box<RunLoaded<'a>>,
+}
+
+/// What the processes of a measurement are started with.
+struct Setup<'a> {
+    /// What names the algorithm on the command line.
     argument: &'a str,
     /// The parameters under load: name and value.
     parameters: Vec<(String, String)>,
-    run: Box<RunLoaded<'a>>,
+}
+
+impl<'a> Setup<'a> {
+    /// With the first admissible parameters. The processes read theirs from the cluster file.
+    fn of(entry: &'a Entry, args: &args::Bench) -> Result<Setup<'a>, Failure> {
+        let found = || admissible(&*entry.machine, args.n, &[]).next().ok_or_else(|| no_parameters(entry, args.n, &[]));
+        Ok(Setup { argument: entry.argument(), parameters: if args.process.is_some() { vec![] } else { written(&found()?) } })
+    }
 }
 
 impl<'a> Loaded<'a> {
     fn of(registry: &'a Registry, args: &args::Bench) -> Result<Loaded<'a>, Failure> {
-        if is_standard_input(&args.algorithm) {
-            return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
-        }
         let Some(benched) = registry.benched().iter().find(|benched| benched.name == args.algorithm) else {
             let entry = registry.running(&args.algorithm)?;
             if !entry.typed.takes_load() {
@@ -48,18 +61,18 @@ impl<'a> Loaded<'a> {
                     format!("{}: expected a file, or an algorithm that can be put under load: {}", args.algorithm, names.join(", "));
                 return Err(Failure::usage(message));
             }
-            let found = admissible(&*entry.machine, args.n, &[]).next().ok_or_else(|| no_parameters(entry, args.n, &[]))?;
             return Ok(Loaded {
                 name: entry.heading(),
-                argument: entry.argument(),
-                parameters: written(&found),
+                setup: Setup::of(entry, args)?,
                 run: Box::new(|cluster, me, options, amount| entry.typed.load(cluster, me, options, amount)),
             });
         };
         Ok(Loaded {
             name: benched.name.into(),
-            argument: benched.name,
-            parameters: benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
+            setup: Setup {
+                argument: benched.name,
+                parameters: benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
+            },
             run: Box::new(|cluster, me, options, amount| Ok((benched.run)(cluster, me, options, amount)?)),
         })
     }
@@ -74,12 +87,21 @@ struct Row {
 
 /// Runs the command.
 pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure> {
-    let benched = &Loaded::of(registry, args)?;
-    if let (Some(me), Some(file)) = (args.process, &args.cluster) {
-        return process(benched, args, me, file);
+    if is_standard_input(&args.algorithm) {
+        return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
     }
     if args.n > 64 {
         return Err(Failure::usage(format!("-n {}: expected 1 to 64 processes on one machine", args.n)));
+    }
+    if registry.benched().iter().all(|benched| benched.name != args.algorithm) {
+        let entry = registry.running(&args.algorithm)?;
+        if Lifetime::of(entry.machine.algorithm()).is_long_lived() {
+            return long_lived::bench(entry, args);
+        }
+    }
+    let benched = &Loaded::of(registry, args)?;
+    if let (Some(me), Some(file)) = (args.process, &args.cluster) {
+        return process(benched, args, me, file);
     }
     let start = now();
     let bar = spinner(args.json);
@@ -144,8 +166,20 @@ fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> 
     Ok(Verdict::Holds)
 }
 
-/// Starts all processes and takes what they print.
+/// One measurement, whose processes must have decided the same.
 fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
+    let Row { processes, problems, .. } = measure(&benched.setup, args, in_flight)?;
+    let mut problems: Vec<String> = problems.iter().map(|problem| format!("{in_flight} in flight: {problem}")).collect();
+    let differ = |field: &str| processes.windows(2).any(|w| w[0][field] != w[1][field]);
+    if differ("decided") || differ("digest") {
+        let decided: Vec<String> = processes.iter().map(|p| p["decided"].to_string()).collect();
+        problems.push(format!("{in_flight} in flight: the decisions of the processes differ: {} instances", decided.join(", ")));
+    }
+    Ok(Row { in_flight, processes, problems })
+}
+
+/// Starts all processes and takes what they print.
+fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
     let folder = std::env::temp_dir().join(format!("heardof-bench-{}-{in_flight}", std::process::id()));
     std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
     let file = folder.join("cluster.toml");
@@ -169,20 +203,15 @@ fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row,
         let output = child.wait_with_output().map_err(|e| Failure::usage(format!("p{id}: {e}")))?;
         match serde_json::from_slice::<Value>(&output.stdout) {
             Ok(found) => processes.push(found),
-            Err(_) => problems.push(format!("{in_flight} in flight: p{id} ended with {}", output.status)),
+            Err(_) => problems.push(format!("p{id} ended with {}", output.status)),
         }
-    }
-    let differ = |field: &str| processes.windows(2).any(|w| w[0][field] != w[1][field]);
-    if differ("decided") || differ("digest") {
-        let decided: Vec<String> = processes.iter().map(|p| p["decided"].to_string()).collect();
-        problems.push(format!("{in_flight} in flight: the decisions of the processes differ: {} instances", decided.join(", ")));
     }
     // Only a courtesy: a folder that stays is no failure of the run.
     let _ = std::fs::remove_dir_all(&folder);
     Ok(Row { in_flight, processes, problems })
 }
 
-fn cluster_file(benched: &Loaded<'_>, args: &args::Bench, addresses: &[SocketAddr]) -> String {
+fn cluster_file(benched: &Setup<'_>, args: &args::Bench, addresses: &[SocketAddr]) -> String {
     let mut out = format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
     if !benched.parameters.is_empty() {
         out += "\n[parameters]\n";

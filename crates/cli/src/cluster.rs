@@ -1,53 +1,92 @@
 //! `cluster`: a local cluster of OS processes with injected faults; the run is checked and replayed.
 
 mod incarnations;
+mod inputs;
+mod process;
+mod report;
+mod verdict;
 
 use crate::args;
 use crate::check::{admissible, no_parameters, parameters};
 use crate::page::Page;
-use crate::page::story::Story;
-use crate::registry::{Entry, Registry, quoted};
-use crate::replay::{drawn, outside, read, replay_traces};
+use crate::registry::{Entry, Registry};
+use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure, stays_away};
-use crate::show::{dash, json, now, program, table};
+use crate::show::{json, now, program};
 use crate::source::is_standard_input;
-use crate::typed::default_input;
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
+use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::process::Faults;
-use heardof_core::trace::{Replay, Trace};
+use heardof_core::trace::{Findings, Trace};
 use heardof_net::cluster::AUTHENTIC_LINKS;
 use heardof_net::{Recovery, TransportKind};
-use incarnations::{Kills, Lived, Lives, Process};
-use serde_json::{Value, json};
+use incarnations::{Kills, Lived, Lives};
+use process::Process;
+use serde_json::json;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
+use verdict::Assessment;
+
+/// The default length of a long-lived run: whichever of the two ends first.
+const DEFAULT_ROUNDS: usize = 1000;
+const DEFAULT_DURATION: Duration = Duration::from_secs(2);
 
 /// Everything that a run of the cluster is made of.
 struct Plan<'a> {
     entry: &'a Entry,
     args: &'a args::Cluster,
-    inputs: Vec<Datum>,
-    parameters: Datum,
+    inputs: &'a [Datum],
+    parameters: &'a Datum,
+    /// `None`: the processes decide once.
+    long_lived: Option<LongRun>,
     seed: u64,
     folder: PathBuf,
+}
+
+/// How long-lived processes run. They end at the first of the limits.
+#[derive(Clone, Copy)]
+struct LongRun {
+    rounds: Option<usize>,
+    lasts: Option<Duration>,
+    has_requests: bool,
 }
 
 /// What became of one run.
 struct Ran {
     processes: Vec<Process>,
     traces: Vec<Trace>,
-    replay: Replay,
+    found: Findings,
     kills: Kills,
     /// The rounds that each process came back into.
     recovered: Vec<Vec<usize>>,
-    problems: Vec<String>,
+    assessment: Assessment,
     seconds: f64,
 }
 
-pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
-    let start = now();
+impl LongRun {
+    /// Only a long-lived process takes requests, so an algorithm that reads them runs as one even if it decides once.
+    fn of(entry: &Entry, args: &args::Cluster) -> Result<Option<LongRun>, Failure> {
+        let has_requests = reads_requests(entry.machine.algorithm());
+        let has_length = args.rounds.is_some() || args.lasts.is_some();
+        if !has_requests && !Lifetime::of(entry.machine.algorithm()).is_long_lived() {
+            let refusal = || Failure::usage(format!("{} decides once: expected neither --rounds nor --lasts", entry.name));
+            return if has_length { Err(refusal()) } else { Ok(None) };
+        }
+        if has_length {
+            return Ok(Some(LongRun { rounds: args.rounds, lasts: args.lasts, has_requests }));
+        }
+        // A limit of rounds could end the run before its faults.
+        let rounds = (args.kills.is_empty() && args.restarts.is_none()).then_some(DEFAULT_ROUNDS);
+        let last_kill = args.kills.iter().map(|(_, at)| *at).max().unwrap_or_default();
+        Ok(Some(LongRun { rounds, lasts: Some(last_kill.saturating_add(DEFAULT_DURATION)), has_requests }))
+    }
+}
+
+/// The algorithm, if it can run as the arguments say.
+fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entry, Failure> {
     if is_standard_input(&args.algorithm) {
         return Err(Failure::usage("-: expected a file, because each process reads it; standard input can be read only once"));
     }
@@ -63,27 +102,32 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     {
         return Err(Failure::usage(format!("expected neither --restarts nor --storage: {why}")));
     }
+    Ok(entry)
+}
+
+pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
+    let (start, entry) = (now(), admitted(registry, args)?);
+    let (long_lived, parameters) = (LongRun::of(entry, args)?, &instance(entry, args)?);
+    let inputs = &inputs::inputs(entry, args, parameters)?;
     let first_seed = args.seed.unwrap_or_else(|| u64::from(std::process::id()) << 16);
-    let (mut verdict, mut runs, mut below, mut kills, mut recovered) = (Verdict::Holds, vec![], 0u64, Kills::default(), 0);
+    let (mut verdicts, mut runs, mut below, mut kills, mut recovered) = (vec![], vec![], 0u64, Kills::default(), 0);
     let mut page = Page::new(&format!("{} cluster", program()));
     for number in 0..args.repeat {
-        let seed = first_seed + number as u64;
+        let seed = first_seed.wrapping_add(number as u64);
         let base = args.keep.clone().unwrap_or_else(|| std::env::temp_dir().join(format!("heardof-{}-{seed}", std::process::id())));
         let folder = if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
         std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
-        let plan = Plan { entry, args, inputs: inputs(entry, args)?, parameters: instance(entry, args)?, seed, folder };
-        let ran = plan.run(registry)?;
-        let holds = ran.problems.is_empty();
-        verdict = verdict.and(Verdict::of(holds));
-        below += ran.processes.iter().filter_map(|p| p.end.as_ref()?["counters"]["left_below_ready"].as_u64()).sum::<u64>();
+        let plan = Plan { entry, args, inputs, parameters, long_lived, seed, folder };
+        let ran = plan.run()?;
+        let holds = ran.assessment.verdict() == Verdict::Holds;
+        verdicts.push(ran.assessment.verdict());
+        below += ran.processes.iter().map(Process::left_below_ready).sum::<u64>();
         (kills.all, kills.undecided) = (kills.all + ran.kills.all, kills.undecided + ran.kills.undecided);
         recovered += ran.came_back();
         if !args.json && (args.repeat == 1 || !holds) {
             plan.print(&ran);
         } else if !args.json {
-            let decision = plan.decision(&ran).unwrap_or_else(|| "no decision".into());
-            let crashes = if args.restarts.is_some() { format!(", {} kills", ran.kills.all) } else { String::new() };
-            println!("run {number}: {decision} in {:.2} s{crashes}", ran.seconds);
+            println!("run {number}: {}", plan.one_line(&ran));
         }
         if holds && args.keep.is_none() {
             // Only a courtesy: a folder that stays is no failure of the run.
@@ -99,6 +143,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         runs.push(plan.json(&ran));
     }
     page.write(&args.pictures, args.json)?;
+    let verdict = verdicts.iter().copied().fold(Verdict::Holds, Verdict::and);
     if args.json {
         let figures = json!({
             "algorithm": entry.name, "left_below_ready": below, "kills": kills.all, "kills_undecided": kills.undecided, "recovered": recovered,
@@ -106,49 +151,15 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         });
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
     } else if args.repeat > 1 {
-        let bad = runs.iter().filter(|r| r["problems"].as_array().is_some_and(|p| !p.is_empty())).count();
-        println!("{} runs, {bad} with problems, {below} rounds ended while `ready` blocked", args.repeat);
+        let count = |wanted: Verdict| verdicts.iter().filter(|verdict| **verdict == wanted).count();
+        let (bad, open) = (count(Verdict::Violated), count(Verdict::Undecided));
+        let open = if open > 0 { format!(", {open} inconclusive") } else { String::new() };
+        println!("{} runs, {bad} with problems{open}, {below} rounds ended while `ready` blocked", args.repeat);
         if args.restarts.is_some() {
-            println!("{}", crashes(kills, recovered));
+            println!("{}", report::crashes(long_lived.is_some(), kills, recovered));
         }
     }
     Ok(verdict)
-}
-
-/// What the kills were good for.
-fn crashes(kills: Kills, recovered: usize) -> String {
-    let Kills { all, undecided } = kills;
-    format!("kills that hit an undecided process: {undecided} of {all}; processes that recovered into a round: {recovered}")
-}
-
-/// The values in a list that was split at every comma, including those inside brackets.
-fn rejoined(pieces: &[String]) -> Vec<String> {
-    let mut values: Vec<String> = vec![];
-    for piece in pieces {
-        match values.last_mut() {
-            Some(open) if open.matches(['[', '(', '{']).count() > open.matches([']', ')', '}']).count() => *open += &format!(",{piece}"),
-            _ => values.push(piece.clone()),
-        }
-    }
-    values
-}
-
-fn inputs(entry: &Entry, args: &args::Cluster) -> Result<Vec<Datum>, Failure> {
-    let sort = &entry.machine.algorithm().input;
-    let given = if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
-    if !given.is_empty() && given.len() != args.n {
-        return Err(Failure::usage(format!(
-            "--inputs {}: expected {} values, one per process, found {}",
-            args.inputs.join(","),
-            args.n,
-            given.len()
-        )));
-    }
-    let one = |k: usize| match given.get(k) {
-        Some(text) => Datum::parse(text, sort).map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
-        None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
-    };
-    (0..args.n).map(one).collect()
 }
 
 /// The parameters: those given, the others the first admissible ones.
@@ -169,7 +180,7 @@ pub fn written(parameters: &Datum) -> Vec<(String, String)> {
 }
 
 impl Plan<'_> {
-    fn run(&self, registry: &Registry) -> Result<Ran, Failure> {
+    fn run(&self) -> Result<Ran, Failure> {
         let start = now();
         let file = self.folder.join("cluster.toml");
         // Processes come back at their addresses, so these stay reserved until the last one has ended.
@@ -182,6 +193,10 @@ impl Plan<'_> {
             let _ = std::fs::remove_dir_all(storage);
         }
         let Lived { processes, kills, timed_out } = Lives::new(self, &file, start).run()?;
+        if processes.iter().any(|process| process.has_rejected) {
+            let sort = &self.entry.machine.algorithm().request;
+            return Err(Failure::usage(format!("{}: requests cannot be generated: not every {sort} is a request", self.entry.name)));
+        }
         // A process killed before it wrote its first line took no step, so no other process heard it.
         let traces: Vec<PathBuf> =
             (0..self.args.n).map(|id| self.trace(id)).filter(|p| std::fs::metadata(p).is_ok_and(|m| m.len() > 0)).collect();
@@ -194,11 +209,11 @@ impl Plan<'_> {
             )));
         }
         let traces = read(&traces)?;
-        let (_, replay) = replay_traces(registry, &traces)?;
-        let problems = self.problems(&processes, &replay, timed_out);
+        let found = replay_traces(self.entry, &traces, Judging::Sampled)?;
+        let assessment = self.assess(&processes, &traces, &found, timed_out);
         let mut recovered = vec![vec![]; self.args.n];
         traces.iter().for_each(|trace| recovered[trace.header.id.index()].clone_from(&trace.recovered));
-        Ok(Ran { processes, traces, replay, kills, recovered, problems, seconds: start.elapsed().as_secs_f64() })
+        Ok(Ran { processes, traces, found, kills, recovered, assessment, seconds: start.elapsed().as_secs_f64() })
     }
 
     fn trace(&self, id: usize) -> PathBuf {
@@ -219,7 +234,7 @@ impl Plan<'_> {
     /// What is assumed of the network: the predicates that the algorithm does not enforce and, with Byzantine processes, that no other
     /// program on this machine impersonates a process.
     fn assumed(&self) -> Vec<String> {
-        let lies = matches!(self.entry.machine.faults(&self.parameters), Ok(Faults::Byzantine { at_most: 1.. }));
+        let lies = matches!(self.entry.machine.faults(self.parameters), Ok(Faults::Byzantine { at_most: 1.. }));
         let links = (lies && self.args.transport != TransportKind::Tls).then(|| AUTHENTIC_LINKS.to_string());
         assumed(self.entry).into_iter().chain(links).collect()
     }
@@ -236,7 +251,7 @@ impl Plan<'_> {
             if self.storage().is_some() { Recovery::Disk } else { Recovery::None },
             self.args.loss,
         );
-        let parameters = written(&self.parameters);
+        let parameters = written(self.parameters);
         if !parameters.is_empty() {
             out += "\n[parameters]\n";
             parameters.iter().for_each(|(name, value)| _ = writeln!(out, "{name} = \"{value}\""));
@@ -246,158 +261,11 @@ impl Plan<'_> {
         }
         out
     }
-
-    /// What is wrong with a run: a survivor without decision, decisions that differ or were not proposed, a replay that differs.
-    fn problems(&self, processes: &[Process], replay: &Replay, timed_out: bool) -> Vec<String> {
-        let mut problems = vec![];
-        if timed_out {
-            problems.push(format!("not all processes had ended after {:?}", self.args.timeout));
-        }
-        for (id, p) in processes.iter().enumerate().filter(|(_, p)| !p.killed) {
-            problems.extend(p.contradiction().map(|(before, now)| format!("p{id} output {before} before a crash and {now} after it")));
-            problems.extend(p.complaint().map(|what| format!("p{id} {what}")));
-        }
-        let a = self.entry.machine.algorithm();
-        let agrees = a.specs.iter().any(|s| s.name == "agreement") && !a.problems.contains(&"KSetAgreement".to_string());
-        let decided: Vec<&(String, String)> = processes.iter().flat_map(|p| p.before.last().into_iter().chain(p.outputs.last())).collect();
-        if agrees && decided.windows(2).any(|w| w[0].1 != w[1].1) {
-            problems.push("decisions differ".into());
-        }
-        if a.problems.contains(&"Consensus".to_string()) {
-            let proposed = |value: &str| self.inputs.iter().any(|i| value == i.to_string() || value == format!("Some({i})"));
-            if let Some((_, value)) = decided.iter().find(|(_, value)| !proposed(value)) {
-                problems.push(format!("{value} was decided but never proposed"));
-            }
-        }
-        if replay.mismatch_count > 0 {
-            problems.push(format!("{} mismatches between the run and its replay in lock-step", replay.mismatch_count));
-        }
-        for p in replay.predicates.iter().filter(|p| !p.violated.is_empty()) {
-            let assumed = assumed(self.entry).contains(&p.name.to_string());
-            if !assumed {
-                problems.push(format!("the enforced predicate {} was violated in rounds {:?}", p.name, p.violated));
-            }
-        }
-        let below: u64 = processes.iter().filter_map(|p| p.end.as_ref()?["counters"]["left_below_ready"].as_u64()).sum();
-        if below > 0 {
-            problems.push(format!("{below} rounds ended while `ready` returned `Block`"));
-        }
-        problems
-    }
-
-    fn decision(&self, ran: &Ran) -> Option<String> {
-        ran.processes.iter().find_map(|p| p.outputs.last()).map(|(field, value)| format!("{field} = {value}"))
-    }
-
-    /// `last_voting: 3 processes over tcp`
-    fn heading(&self) -> String {
-        let parameters = if self.parameters == Datum::Unit { String::new() } else { format!(", {}", self.parameters) };
-        let loss = if self.args.loss > 0.0 { format!(", {} % loss", self.args.loss * 100.0) } else { String::new() };
-        format!("{}: {} processes over {}{loss}{parameters}", self.entry.heading(), self.args.n, self.args.transport)
-    }
-
-    /// The run as a page tells it.
-    fn story(&self, ran: &Ran) -> Result<Story, Failure> {
-        let holds = ran.problems.is_empty();
-        let replayed = format!(
-            "{} process-rounds were replayed in lock-step, and the recorded run is an execution of the model.",
-            ran.replay.process_rounds
-        );
-        let verdict = if holds { "All survivors decided".into() } else { ran.problems[0].clone() };
-        let rest = ran.problems.iter().skip(1).cloned().chain((ran.replay.mismatch_count == 0).then_some(replayed));
-        Ok(Story {
-            of: self.heading(),
-            verdict,
-            holds,
-            remarks: rest.chain(outside(&ran.replay)).collect(),
-            reproduce: self.command(),
-            run: drawn(self.entry, &ran.traces, &ran.replay, &|p| !ran.processes[p].killed)?,
-        })
-    }
-
-    /// The command that starts such a run again; real processes never do exactly the same.
-    fn command(&self) -> String {
-        let args = self.args;
-        let mut words = vec![format!("{} cluster {} -n {} --transport {}", program(), self.entry.argument(), args.n, args.transport)];
-        words.extend((!args.inputs.is_empty()).then(|| format!("--inputs {}", quoted(&args.inputs.join(",")))));
-        words.extend((args.loss > 0.0).then(|| format!("--loss {}", args.loss)));
-        words.extend(args.kills.iter().map(|(id, at)| format!("--kill {id}@{}ms", at.as_millis())));
-        words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));
-        words.extend(args.storage.as_ref().map(|folder| format!("--storage {}", folder.display())));
-        words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
-        words.push(format!("--round-timeout {}ms --seed {}", args.round_timeout.as_millis(), self.seed));
-        words.join(" ")
-    }
-
-    fn print(&self, ran: &Ran) {
-        println!("{}", self.heading());
-        let mut rows = vec![["process", "input", "output", "after", "rounds", "fate"].map(String::from).to_vec()];
-        for (id, p) in ran.processes.iter().enumerate() {
-            let outputs: Vec<String> = p.outputs.iter().map(|(f, v)| format!("{f} = {v}")).collect();
-            let after = p.end.as_ref().and_then(|e| e["milliseconds"].as_u64()).map_or("–".into(), |ms| format!("{ms} ms"));
-            let rounds = ran.replay.outcomes.iter().find(|o| o.process.index() == id).map_or("–".into(), |o| o.rounds.to_string());
-            let fate = match (p.killed, p.told, p.decided_in) {
-                (true, ..) => "killed".to_string(),
-                _ if p.code == Some(2) => "exit code 2".into(),
-                (_, true, _) => "learned from a peer".into(),
-                (_, _, Some(round)) => format!("decided in round {round}"),
-                _ if !p.outputs.is_empty() => "remembered".into(),
-                _ => "–".into(),
-            };
-            let crashed = match p.restarts {
-                0 => String::new(),
-                1 => ", after a crash".into(),
-                many => format!(", after {many} crashes"),
-            };
-            rows.push(vec![format!("p{id}"), self.inputs[id].to_string(), dash(outputs.join(", ")), after, rounds, fate + &crashed]);
-        }
-        print!("{}", table(&rows));
-        if self.args.restarts.is_some() {
-            println!("{}", crashes(ran.kills, ran.came_back()));
-        }
-        println!("replayed in lock-step: {} process-rounds, {} mismatches", ran.replay.process_rounds, ran.replay.mismatch_count);
-        for p in ran.replay.predicates.iter() {
-            println!("predicate {}: held in {} of {} rounds", p.name, p.checked - p.violated.len(), p.checked);
-        }
-        ran.problems.iter().for_each(|p| println!("PROBLEM: {p}"));
-        let said = if ran.problems.is_empty() { "all survivors decided; the run is an execution of the model" } else { "NOT all right" };
-        println!("{said} (seed {}, {:.2} s)", self.seed, ran.seconds);
-    }
-
-    fn json(&self, ran: &Ran) -> Value {
-        let one = |(id, p): (usize, &Process)| {
-            let outputs: Vec<Value> = p.outputs.iter().map(|(f, v)| json!({ "field": f, "value": v })).collect();
-            json!({
-                "id": id, "input": self.inputs[id].to_string(), "outputs": outputs, "killed": p.killed, "restarts": p.restarts,
-                "recovered": ran.recovered[id], "forwarded": p.told, "exit": p.code, "end": p.end,
-            })
-        };
-        let processes: Vec<Value> = ran.processes.iter().enumerate().map(one).collect();
-        let predicates: Vec<Value> =
-            ran.replay.predicates.iter().map(|p| json!({ "name": p.name, "checked": p.checked, "violated": p.violated })).collect();
-        json!({
-            "seed": self.seed, "seconds": ran.seconds, "decision": self.decision(ran), "processes": processes, "predicates": predicates,
-            "kills": ran.kills.all, "kills_undecided": ran.kills.undecided,
-            "process_rounds": ran.replay.process_rounds, "mismatches": ran.replay.mismatch_count, "problems": ran.problems,
-        })
-    }
 }
 
 impl Ran {
     /// How often a process came back into a round.
     fn came_back(&self) -> usize {
         self.recovered.iter().map(Vec::len).sum()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::rejoined;
-
-    #[test]
-    fn commas_inside_brackets_separate_no_inputs() {
-        for (list, values) in [("1,2", "1;2"), ("[1,2],[],[3]", "[1,2];[];[3]"), ("(1,{2,3}),(4,{})", "(1,{2,3});(4,{})")] {
-            assert_eq!(rejoined(&list.split(',').map(String::from).collect::<Vec<_>>()).join(";"), values);
-        }
     }
 }

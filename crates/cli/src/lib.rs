@@ -17,6 +17,7 @@ mod counterexample;
 mod demo;
 mod derived;
 mod gallery;
+mod json_values;
 mod list;
 mod mutants;
 mod page;

@@ -6,10 +6,12 @@ use crate::page::{Page, tell};
 use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, program, table};
 use crate::{Failure, Verdict};
-use heardof_core::Pid;
-use heardof_core::trace::{End, Replay, Trace, replay_on};
-use serde_json::json;
+use heardof_core::ir::lifetime::Lifetime;
+use heardof_core::trace::{Budget, Claim, End, Findings, Outside, Replay, Replayer, Trace};
+use heardof_core::{Datum, Pid};
+use serde_json::{Value, json};
 use std::path::PathBuf;
+use std::time::Duration;
 
 /// Reads the traces of one run.
 pub fn read(files: &[PathBuf]) -> Result<Vec<Trace>, Failure> {
@@ -23,12 +25,105 @@ pub fn read(files: &[PathBuf]) -> Result<Vec<Trace>, Failure> {
     files.iter().map(one).collect()
 }
 
+/// How long a replay evaluates each property and invariant.
+const TIME_PER_CLAIM: Duration = Duration::from_secs(1);
+
+/// The most characters of a value in a table.
+const WIDEST_VALUE: usize = 60;
+
+/// In which states a replay evaluates properties and invariants.
+#[derive(Clone, Copy)]
+pub enum Judging {
+    Never,
+    /// In as many as [`TIME_PER_CLAIM`] allows.
+    Sampled,
+    Always,
+}
+
 /// Replays the traces of one run.
-pub fn replay_traces<'a>(registry: &'a Registry, traces: &[Trace]) -> Result<(&'a Entry, Replay), Failure> {
-    let first = traces.first().ok_or_else(|| Failure::usage("no trace"))?;
-    let entry = registry.recorded(&first.header.algorithm)?;
-    let replay = replay_on(&*entry.machine, traces, entry.fingerprint).map_err(|error| Failure::usage(error.to_string()))?;
-    Ok((entry, replay))
+pub fn replay_traces(entry: &Entry, traces: &[Trace], judging: Judging) -> Result<Findings, Failure> {
+    let (start, replayer) = (now(), Replayer::new(&*entry.machine));
+    let clock = || start.elapsed();
+    let replayer = match judging {
+        Judging::Never => replayer,
+        Judging::Sampled => replayer.with_claims(Budget::timed(TIME_PER_CLAIM, &clock)),
+        Judging::Always => replayer.with_claims(Budget::unlimited()),
+    };
+    entry.typed.replay(replayer, traces, entry.fingerprint).map_err(|error| Failure::usage(error.to_string()))
+}
+
+/// A value for a table: a long one is cut, and a long `Vec` is given by its length.
+pub fn abbreviated(value: &Datum) -> String {
+    let fits = |text: &String| text.chars().nth(WIDEST_VALUE).is_none();
+    match value.as_sequence() {
+        Some(elements) => {
+            let text = (elements.len() < WIDEST_VALUE).then(|| value.to_string());
+            text.filter(fits).unwrap_or_else(|| format!("[{} elements]", elements.len()))
+        }
+        None => {
+            let text = value.to_string();
+            if fits(&text) { text } else { text.chars().take(WIDEST_VALUE - 2).chain("..".chars()).collect() }
+        }
+    }
+}
+
+/// The first of some rounds, as `[3, 4]` or `[3, 4, .., 12] and 70 more`.
+pub fn some_rounds(rounds: &[usize]) -> String {
+    match rounds.split_at_checked(20) {
+        Some((first, rest @ [_, ..])) => format!("{first:?} and {} more", rest.len()),
+        _ => format!("{rounds:?}"),
+    }
+}
+
+/// A sentence for each property or invariant that the run violates.
+pub fn violations(found: &Findings) -> impl Iterator<Item = String> {
+    found.claims.iter().filter_map(|claim| {
+        let (name, rounds) = (&claim.name, claim.violated?);
+        let when = rounds.checked_sub(1).map_or("at the start".into(), |round| format!("after round {round}"));
+        Some(
+            claim
+                .stuck
+                .as_ref()
+                .map_or_else(|| format!("`{name}` is violated {when}"), |why| format!("`{name}` has no value {when}: {why}")),
+        )
+    })
+}
+
+/// Lines that say how much of the run was compared and judged.
+pub fn coverage(found: &Findings) -> Vec<String> {
+    let (all, held) = (found.replay.process_rounds, found.claims.iter().filter(|claim| claim.violated.is_none()));
+    let (complete, partial): (Vec<&Claim>, Vec<&Claim>) =
+        held.partition(|claim| claim.evaluated == claim.applicable && claim.evaluated > 0);
+    let mut lines = vec![format!("states compared: {} of {all}", found.compared_states)];
+    let rounds = match found.outside {
+        Some(Outside::Predicate { round, .. } | Outside::Absent { round, .. }) => round,
+        _ => found.replay.rounds,
+    };
+    if !complete.is_empty() {
+        let names: Vec<&str> = complete.iter().map(|claim| claim.name.as_str()).collect();
+        lines.push(format!("held throughout {rounds} rounds: {}", names.join(", ")));
+    }
+    lines.extend(partial.iter().map(|claim| match claim.evaluated {
+        0 => format!("not evaluated: {}", claim.name),
+        evaluated => format!("held in a sample: {} ({evaluated} of {} states)", claim.name, claim.applicable),
+    }));
+    lines.extend(found.claims.is_empty().then(|| "the specification has no property or invariant".into()));
+    lines
+}
+
+/// The properties and invariants, for `--json`.
+pub fn claims_json(found: &Findings) -> Vec<Value> {
+    let one =
+        |c: &Claim| json!({ "name": c.name, "applicable": c.applicable, "evaluated": c.evaluated, "violated_after_rounds": c.violated });
+    found.claims.iter().map(one).collect()
+}
+
+/// The first assumption that the run violates, unless that is in `tail`: the rounds after the first process has ended as planned.
+pub fn broken_assumption(found: &Findings, tail: usize) -> Option<&Outside> {
+    found.outside.as_ref().filter(|outside| match outside {
+        Outside::Predicate { round, .. } | Outside::Absent { round, .. } => *round < tail,
+        _ => true,
+    })
 }
 
 /// The run of these traces as a picture, with the places where it is not the model's; `alive` are those that were not killed.
@@ -46,28 +141,40 @@ pub fn drawn(entry: &Entry, traces: &[Trace], replay: &Replay, alive: &dyn Fn(us
 /// What a replay says of predicates that did not hold.
 pub fn outside(replay: &Replay) -> impl Iterator<Item = String> {
     let violated = replay.predicates.iter().filter(|p| !p.violated.is_empty());
-    violated.map(|p| format!("`{}` does not hold in rounds {:?}.", p.name, p.violated))
+    violated.map(|p| format!("`{}` does not hold in rounds {}.", p.name, some_rounds(&p.violated)))
 }
 
 pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let start = now();
     let traces = read(&args.recordings())?;
-    let (entry, replay) = replay_traces(registry, &traces)?;
-    let recovered = |p: Pid| traces.iter().find(|trace| trace.header.id == p).map_or(&[][..], |trace| &trace.recovered);
-    let verdict = Verdict::of(replay.mismatch_count == 0);
+    let entry = registry.recorded(&traces.first().ok_or_else(|| Failure::usage("no trace"))?.header.algorithm)?;
+    let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
+    let judging = match (args.all_rounds, is_long_lived) {
+        (true, _) => Judging::Always,
+        (false, true) => Judging::Sampled,
+        (false, false) => Judging::Never,
+    };
+    let found = replay_traces(entry, &traces, judging)?;
+    let (replay, violations) = (&found.replay, violations(&found).collect::<Vec<_>>());
+    let doubt = match broken_assumption(&found, usize::MAX) {
+        Some(outside) => Some(format!("{outside}; properties and invariants were evaluated only before that")),
+        None => (is_long_lived && replay.rounds == 0).then(|| "nothing was tested: the traces have no round".into()),
+    };
+    let verdict = Verdict::of(replay.mismatch_count == 0 && violations.is_empty());
+    let verdict = if doubt.is_some() { verdict.and(Verdict::Undecided) } else { verdict };
     if args.pictures.any() {
         let files: Vec<String> = args.traces.iter().map(|file| file.display().to_string()).collect();
         let mut page = Page::new(&format!("{} replay", program()));
         page.story(Story {
             of: format!("{}, {} processes", entry.name, traces[0].header.n),
             verdict: match replay.mismatch_count {
-                0 => "An execution of the model".into(),
+                0 => violations.first().or(doubt.as_ref()).cloned().unwrap_or_else(|| "An execution of the model".into()),
                 count => format!("{count} differences between run and model"),
             },
             holds: verdict == Verdict::Holds,
-            remarks: outside(&replay).collect(),
+            remarks: outside(replay).collect(),
             reproduce: format!("{} replay {}", program(), files.join(" ")),
-            run: drawn(entry, &traces, &replay, &|_| false)?,
+            run: drawn(entry, &traces, replay, &|_| false)?,
         });
         page.write(&args.pictures, args.json)?;
     }
@@ -82,16 +189,35 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         let figures = json!({
             "process_rounds": replay.process_rounds, "rounds": replay.rounds, "mismatch_count": replay.mismatch_count, "mismatches": mismatches,
             "predicates": predicates, "recovered": traces.iter().map(|trace| trace.recovered.len()).sum::<usize>(),
+            "compared_states": found.compared_states, "claims": claims_json(&found), "inconclusive": doubt,
         });
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
         return Ok(verdict);
     }
+    print_outcomes(&traces, replay);
+    for m in &replay.mismatches {
+        println!("MISMATCH {} round {}: {:?}: the model has {}, the run has {}", m.process, m.round, m.what, m.expected, m.found);
+    }
+    for p in &replay.predicates {
+        println!("predicate {}: checked in {} rounds, violated in {}", p.name, p.checked, some_rounds(&p.violated));
+    }
+    if !matches!(judging, Judging::Never) {
+        coverage(&found).iter().for_each(|line| println!("{line}"));
+    }
+    violations.iter().for_each(|violation| println!("VIOLATION: {violation}"));
+    doubt.iter().for_each(|doubt| println!("INCONCLUSIVE: {doubt}"));
+    println!("{} process-rounds replayed in lock-step, {} mismatches", replay.process_rounds, replay.mismatch_count);
+    Ok(verdict)
+}
+
+fn print_outcomes(traces: &[Trace], replay: &Replay) {
+    let recovered = |p: Pid| traces.iter().find(|trace| trace.header.id == p).map_or(&[][..], |trace| &trace.recovered);
     let mut rows = vec![["process", "rounds", "outputs", "learned from peers", "end"].map(String::from).to_vec()];
     for o in &replay.outcomes {
         let outputs = o
             .outputs
             .iter()
-            .map(|(f, v, r)| format!("{f} = {v}{}", r.map_or(String::new(), |r| format!(" (round {r})"))))
+            .map(|(f, v, r)| format!("{f} = {}{}", abbreviated(v), r.map_or(String::new(), |r| format!(" (round {r})"))))
             .collect::<Vec<_>>();
         let forwarded = o.forwarded.iter().map(|(f, v)| format!("{f} = {v}")).collect::<Vec<_>>();
         let end = match &o.end {
@@ -105,12 +231,4 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         rows.push(vec![o.process.to_string(), o.rounds.to_string(), dash(outputs.join(", ")), dash(forwarded.join(", ")), end]);
     }
     print!("{}", table(&rows));
-    for m in &replay.mismatches {
-        println!("MISMATCH {} round {}: {:?}: the model has {}, the run has {}", m.process, m.round, m.what, m.expected, m.found);
-    }
-    for p in &replay.predicates {
-        println!("predicate {}: checked in {} rounds, violated in {:?}", p.name, p.checked, p.violated);
-    }
-    println!("{} process-rounds replayed in lock-step, {} mismatches", replay.process_rounds, replay.mismatch_count);
-    Ok(verdict)
 }

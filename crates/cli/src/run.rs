@@ -1,5 +1,8 @@
 //! `run`: one process of a real cluster.
 
+mod lines;
+mod long_lived;
+
 use crate::args;
 use crate::registry::{Entry, Registry};
 use crate::show::spinner;
@@ -7,9 +10,10 @@ use crate::typed::default_input;
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::trace::Record;
-use heardof_net::{Cluster, Ending, Event, Options, Recovery, TransportKind};
+use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
 use heardof_node::Output;
 use serde_json::json;
 use std::path::Path;
@@ -30,8 +34,8 @@ pub fn stays_away(entry: &Entry) -> Option<String> {
     Some(format!("{} assumes `{assumed}` of every round, so a crashed process must not restart: it has missed rounds", entry.name))
 }
 
-pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
-    let entry = registry.running(&args.algorithm)?;
+/// The cluster file, if it fits the algorithm and the arguments.
+fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
     if let Some(other) = cluster.algorithm.as_ref().filter(|a| **a != entry.name) {
         return Err(Failure::usage(format!("{}: the cluster runs {other}, not {}", args.cluster.display(), entry.name)));
@@ -51,7 +55,13 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     {
         return Err(Failure::usage(format!("{}: expected recovery = \"none\": {why}", args.cluster.display())));
     }
-    let a = entry.machine.algorithm();
+    Ok(cluster)
+}
+
+pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
+    let entry = registry.running(&args.algorithm)?;
+    let cluster = cluster_of(entry, args)?;
+    let (a, assumed) = (entry.machine.algorithm(), assumed(entry));
     let input = match &args.input {
         Some(input) => input.clone(),
         None => {
@@ -68,11 +78,30 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         // Synchrony is assumed: no process runs ahead of the clock.
         options.grace = Some(cluster.round_timeout);
     }
-    // The first line comes with the first output: a process that fails to start says only why.
-    let mut banner = (!args.json).then(|| {
-        let predicates = if assumed.is_empty() { String::new() } else { format!(", assuming {}", assumed.join(", ")) };
-        format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name)
-    });
+    let predicates = if assumed.is_empty() { String::new() } else { format!(", assuming {}", assumed.join(", ")) };
+    let banner = (!args.json).then(|| format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name));
+    let process = Process { entry, args, cluster, input, options, banner };
+    if args.long_lived || Lifetime::of(a).is_long_lived() {
+        return long_lived::run(process);
+    }
+    if args.rounds.is_some() || args.no_rest {
+        return Err(Failure::usage(format!("{} decides once: --rounds and --no-rest need --long-lived", entry.name)));
+    }
+    decide(process)
+}
+
+/// A process that is about to start.
+struct Process<'a> {
+    entry: &'a Entry,
+    args: &'a args::Run,
+    cluster: Cluster,
+    input: String,
+    options: Options,
+    /// Its first line. It comes with the first event, so a process that fails to start says only why.
+    banner: Option<String>,
+}
+
+fn decide(Process { entry, args, cluster, input, options, mut banner }: Process<'_>) -> Result<Verdict, Failure> {
     let bar = spinner(args.json);
     bar.set_message(format!("p{} waits for the others", args.id));
     let (mut entered, mut broken) = (false, vec![]);
@@ -99,17 +128,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     bar.finish_and_clear();
     let outcome = outcome?;
     if args.json {
-        let counters: serde_json::Map<String, serde_json::Value> =
-            outcome.counters.iter().map(|(name, value)| (name.into(), value.into())).collect();
-        let event = json!({
-            "event": "end", "ending": format!("{:?}", outcome.ending), "rounds": outcome.rounds, "counters": counters, "overflow": outcome.overflow,
-            "strangers": outcome.strangers, "refused": outcome.refused.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            "injected_loss": outcome.injected_loss, "milliseconds": outcome.decided_after.as_millis() as u64,
-            "predicates": outcome.seen.iter().map(|seen| json!({ "name": seen.predicate, "rounds": seen.rounds, "broken": seen.broken,
-                "lately": seen.lately })).collect::<Vec<_>>(),
-            "forwarded": outcome.forwarded_by.map(|p| p.index()), "recovered": outcome.recovered, "full_disk": outcome.full_disk,
-        });
-        println!("{event}");
+        println!("{}", end_event(&outcome));
     }
     if outcome.ending == Ending::TimeLimit && !args.json {
         // Why there is no decision, as far as this process can tell.
@@ -119,6 +138,20 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
         Ending::Retired => Verdict::Holds,
         Ending::Stopped(_) => Verdict::Violated,
         Ending::TimeLimit => Verdict::Undecided,
+    })
+}
+
+/// The last line of `run --json`.
+fn end_event(outcome: &Outcome) -> serde_json::Value {
+    let counters: serde_json::Map<String, serde_json::Value> =
+        outcome.counters.iter().map(|(name, value)| (name.into(), value.into())).collect();
+    json!({
+        "event": "end", "ending": format!("{:?}", outcome.ending), "rounds": outcome.rounds, "counters": counters, "overflow": outcome.overflow,
+        "strangers": outcome.strangers, "refused": outcome.refused.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "injected_loss": outcome.injected_loss, "milliseconds": outcome.decided_after.as_millis() as u64,
+        "predicates": outcome.seen.iter().map(|seen| json!({ "name": seen.predicate, "rounds": seen.rounds, "broken": seen.broken,
+            "lately": seen.lately })).collect::<Vec<_>>(),
+        "forwarded": outcome.forwarded_by.map(|p| p.index()), "recovered": outcome.recovered, "full_disk": outcome.full_disk,
     })
 }
 

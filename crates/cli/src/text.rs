@@ -8,9 +8,9 @@ use crate::typed::{Campaign, Of, Typed};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
-use heardof_core::trace::Trace;
+use heardof_core::trace::{Findings, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
-use heardof_net::{Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, load};
+use heardof_net::{Application, Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
 use heardof_node::InstanceId;
 use heardof_sim::{Judged, Plan, Tally, What};
 use std::path::Path;
@@ -134,6 +134,19 @@ impl Typed for Lazy {
         on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure> {
         Lazy::run(self, |of| of.run(cluster, id, input, options, on_news))
+    }
+    fn run_long_lived(
+        &self,
+        cluster: &Cluster,
+        id: usize,
+        input: &str,
+        session: &Session,
+        app: &mut dyn Application,
+    ) -> Result<Summary, Failure> {
+        Lazy::run(self, |of| of.run_long_lived(cluster, id, input, session, app))
+    }
+    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+        Lazy::run(self, |of| of.replay(replayer, traces, fingerprint))
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
         Lazy::run(self, |of| of.simulate(campaign))

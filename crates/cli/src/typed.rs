@@ -3,9 +3,11 @@
 use crate::Failure;
 use heardof_core::Process;
 use heardof_core::describe::Described;
-use heardof_core::trace::Trace;
+use heardof_core::trace::{Findings, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Pid, State, Value};
-use heardof_net::{Cluster, Event, Load, Measured, NetError, Options, Outcome, ServeOptions, Workload, load};
+use heardof_net::{
+    Application, Cluster, Event, Load, Measured, NetError, Options, Outcome, ServeOptions, Session, Summary, Workload, load,
+};
 use heardof_node::InstanceId;
 use heardof_sim::oracle::Oracle;
 use heardof_sim::{Choices, Judged, Plan, Swarm, Tally, What};
@@ -22,6 +24,14 @@ pub trait Typed: Send + Sync {
         options: &Options,
         on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure>;
+    /// Runs process `id` of `cluster` as a long-lived one; `input` is text.
+    fn run_long_lived(&self, _: &Cluster, _id: usize, _input: &str, _: &Session, _: &mut dyn Application) -> Result<Summary, Failure> {
+        Err(Failure::usage("this algorithm cannot run as a long-lived process"))
+    }
+    /// Runs a replay, on typed states if there are any.
+    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+        replayer.run(traces, fingerprint)
+    }
     /// Simulates seeds.
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure>;
     /// The smallest run found that fails like this one.
@@ -64,6 +74,16 @@ pub struct Campaign<'a> {
 pub(crate) const VALUES: usize = 3;
 
 impl<P: Described> Of<P> {
+    /// The process `id` of a cluster that fits the algorithm, and its input.
+    fn process(cluster: &Cluster, id: usize, input: &str) -> Result<(Pid, P::Input), Failure> {
+        let me = cluster.process(id)?;
+        cluster.parameters::<<P as State>::Parameters>()?;
+        let sort = <P::Input as Value>::sort();
+        let datum = Datum::parse(input, &sort).map_err(|e| Failure::usage(format!("--input {input}: expected a {sort}: {e}")))?;
+        let input = <P::Input as Value>::from_datum(&datum).ok_or_else(|| Failure::usage(format!("--input {datum}: not a {sort}")))?;
+        Ok((me, input))
+    }
+
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
     fn choices(&self, campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
         let choices = Choices::with_parameters(&campaign.swarm.sizes, VALUES, &self.1).heeding_text();
@@ -112,12 +132,22 @@ impl<P: Described> Typed for Of<P> {
         options: &Options,
         on_news: &mut dyn FnMut(&Event<'_>),
     ) -> Result<Outcome, Failure> {
-        let me = cluster.process(id)?;
-        cluster.parameters::<<P as State>::Parameters>()?;
-        let sort = <P::Input as Value>::sort();
-        let datum = Datum::parse(input, &sort).map_err(|e| Failure::usage(format!("--input {input}: expected a {sort}: {e}")))?;
-        let input = <P::Input as Value>::from_datum(&datum).ok_or_else(|| Failure::usage(format!("--input {datum}: not a {sort}")))?;
+        let (me, input) = Self::process(cluster, id, input)?;
         Ok(heardof_net::run::<P>(cluster, me, input, options, on_news)?)
+    }
+    fn run_long_lived(
+        &self,
+        cluster: &Cluster,
+        id: usize,
+        input: &str,
+        session: &Session,
+        app: &mut dyn Application,
+    ) -> Result<Summary, Failure> {
+        let (me, input) = Self::process(cluster, id, input)?;
+        Ok(heardof_net::run_long_lived::<P>(cluster, me, input, session, app)?)
+    }
+    fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
+        replayer.typed::<P>().run(traces, fingerprint)
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
         let (swarm, choices) = self.choices(campaign)?;
@@ -144,6 +174,9 @@ pub struct Unsimulated(pub &'static str);
 
 impl Typed for Unsimulated {
     fn run(&self, _: &Cluster, _: usize, _: &str, _: &Options, _: &mut dyn FnMut(&Event<'_>)) -> Result<Outcome, Failure> {
+        Err(Failure::usage(self.0))
+    }
+    fn run_long_lived(&self, _: &Cluster, _: usize, _: &str, _: &Session, _: &mut dyn Application) -> Result<Summary, Failure> {
         Err(Failure::usage(self.0))
     }
     fn simulate(&self, _: &Campaign<'_>) -> Result<Tally, Failure> {

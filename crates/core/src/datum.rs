@@ -491,7 +491,8 @@ pub fn interned(name: &str) -> &'static str {
 
 /// The names of fields as a slice that lives as long as the program. Sorts come from types, so there are few of them; equal lists
 /// share one slice.
-pub(crate) fn leak_names(fields: &[(&'static str, Sort)]) -> &'static [&'static str] {
+#[doc(hidden)]
+pub fn leak_names(fields: &[(&'static str, Sort)]) -> &'static [&'static str] {
     use std::sync::Mutex;
     static NAMES: Mutex<BTreeSet<&'static [&'static str]>> = Mutex::new(BTreeSet::new());
     let names: Vec<&'static str> = fields.iter().map(|(name, _)| *name).collect();

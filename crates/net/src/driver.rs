@@ -1,10 +1,15 @@
 //! One instance at one process of a cluster, from its input to its end.
 
+mod long_lived;
+mod outputs;
+
+pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
+
 use crate::host::{Host, Identity, TraceFile, nanos};
-use crate::{Cluster, NetError, Refused};
+use crate::{Cluster, NetError, Refused, TransportKind};
 use heardof_core::process::Process;
 use heardof_core::spec::Specified;
-use heardof_core::trace::{Header, Record};
+use heardof_core::trace::{Header, Record, RoundRecord};
 use heardof_core::{Datum, Pid};
 use heardof_node::storage::Entry;
 use heardof_node::{Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Join, Monitor, Node, Output, Seen, Status, Timing};
@@ -192,7 +197,55 @@ fn own_seed(options: &Options, me: Pid) -> u64 {
     options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95))
 }
 
-/// The same with network and disk open, and what was found there.
+fn config(cluster: &Cluster, me: Pid, options: &Options, host: &Host) -> Config {
+    let timing = Timing {
+        round_timeout: nanos(cluster.round_timeout),
+        grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
+        gather: nanos(options.gather),
+    };
+    Config {
+        timing,
+        seed: own_seed(options, me),
+        retire_when_decided: options.retire_when_decided,
+        passes_on: options.passes_on,
+        park: host.disk.is_some(),
+        greeting: host.identity.greeting.bytes(),
+        ..Config::single(&cluster.name, host.identity.header.fingerprint, me, cluster.n())
+    }
+}
+
+/// The error of a process that has heard no peer in time.
+fn alone(cluster: &Cluster, me: Pid, waited: Duration) -> NetError {
+    let others = Pid::all(cluster.n()).filter(|q| *q != me);
+    NetError::Alone { waited, peers: others.map(|q| (q, cluster.addresses[q.index()])).collect() }
+}
+
+/// Passes a recorded round to the monitor, and reports the assumed predicates that it violates.
+fn watch<P: Specified>(monitor: &mut Monitor<P>, record: &RoundRecord, on_news: &mut dyn FnMut(&Event<'_>)) {
+    let heard = record.heard.iter().map(|(q, _)| *q).collect();
+    for predicate in monitor.round(record.round, heard, record.coin.unwrap_or(false)) {
+        on_news(&Event::Broken { predicate, round: record.round });
+    }
+}
+
+/// Reports refused peers, and a disk that has filled up or has room again. `waits_for_room` is what was reported last.
+fn report_host(host: &mut Host, outcome: &mut Outcome, waits_for_room: &mut bool, on_news: &mut dyn FnMut(&Event<'_>)) {
+    while let Some(refused) = host.refused() {
+        on_news(&Event::Refused(&refused));
+        outcome.refused.push(refused);
+    }
+    if host.is_disk_full() != *waits_for_room {
+        *waits_for_room = host.is_disk_full();
+        on_news(if *waits_for_room { &Event::DiskFull } else { &Event::DiskHasRoom });
+    }
+}
+
+/// Why an instance has stopped.
+fn stopped(alarm: Option<Alarm>, round: u64) -> Ending {
+    Ending::Stopped(alarm.unwrap_or_else(|| Alarm::Panic { round, function: "?", what: "stopped without an alarm".into() }))
+}
+
+/// [`run`] with network and disk open, and what was found there.
 fn run_on<P: Specified>(
     (mut host, entries): (Host, Option<BTreeMap<InstanceId, Entry>>),
     cluster: &Cluster,
@@ -203,23 +256,13 @@ fn run_on<P: Specified>(
 ) -> Result<Outcome, NetError> {
     let parameters: P::Parameters = cluster.parameters()?;
     let n = cluster.n();
-    let timing = Timing {
-        round_timeout: nanos(cluster.round_timeout),
-        grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
-        gather: nanos(options.gather),
-    };
-    let config = Config {
-        timing,
-        seed: own_seed(options, me),
-        retire_when_decided: options.retire_when_decided,
-        passes_on: options.passes_on,
-        park: entries.is_some(),
-        greeting: host.identity.greeting.bytes(),
-        ..Config::single(&cluster.name, host.identity.header.fingerprint, me, n)
-    };
+    let config = config(cluster, me, options, &host);
     let monitor = Monitor::new(me, n, parameters.clone());
     let trace_header = Header::of::<P>(options.fingerprint, &cluster.name, me, n, &parameters, &input);
     let mut hosted = Hosted { node: Node::<P>::new(config).map_err(NetError::Start)?, app: Single(None) };
+    if cluster.transport != TransportKind::Udp {
+        hosted.node.allow_large_messages();
+    }
     let back = entries.as_ref().and_then(|entries| entries.get(&INSTANCE));
     host.trace = match (&options.trace, back) {
         (None, _) => None,
@@ -250,6 +293,13 @@ fn run_on<P: Specified>(
 }
 
 impl Outcome {
+    /// Takes over what node and host have counted.
+    fn count(&mut self, host: &Host, counters: &Counters) {
+        self.counters = *counters;
+        (self.overflow, self.strangers) = (host.losses().overflow, host.losses().strangers);
+        (self.injected_loss, self.full_disk) = (host.injected_loss, host.full_disk());
+    }
+
     /// Of a process that starts.
     fn new(recovered: Option<u64>) -> Outcome {
         Outcome {
@@ -279,9 +329,7 @@ impl<P: Specified> Driver<'_, P> {
             let now = self.host.elapsed();
             // A process that has recovered its decision needs no peers.
             if cluster.n() > 1 && now >= self.options.wait && !self.hosted.node.heard_anybody() && self.retired.is_none() {
-                let others = Pid::all(cluster.n()).filter(|q| *q != me);
-                let peers = others.map(|q| (q, cluster.addresses[q.index()])).collect();
-                return Err(NetError::Alone { waited: self.options.wait, peers });
+                return Err(alone(cluster, me, self.options.wait));
             }
             if let Some(ending) = self.ending(now, cluster.round_timeout) {
                 return Ok(self.finish(ending, now));
@@ -309,24 +357,12 @@ impl<P: Specified> Driver<'_, P> {
                     outcome.forwarded_by = Some(*from);
                 }
                 Output::Alarm(what) => *alarm = Some(what.clone()),
-                Output::Record(Record::Round(record)) => {
-                    let heard = record.heard.iter().map(|(q, _)| *q).collect();
-                    for predicate in monitor.round(record.round, heard, record.coin.unwrap_or(false)) {
-                        on_news(&Event::Broken { predicate, round: record.round });
-                    }
-                }
+                Output::Record(Record::Round(record)) => watch(monitor, record, on_news),
                 _ => {}
             }
             on_news(&Event::Output(output));
         })?;
-        while let Some(refused) = host.refused() {
-            on_news(&Event::Refused(&refused));
-            outcome.refused.push(refused);
-        }
-        if host.is_disk_full() != *waits_for_room {
-            *waits_for_room = host.is_disk_full();
-            on_news(if *waits_for_room { &Event::DiskFull } else { &Event::DiskHasRoom });
-        }
+        report_host(host, outcome, waits_for_room, on_news);
         // A recovered decision causes no `Output::Changed`: that was emitted before the restart.
         if let Some(outputs) = hosted.app.0.take()
             && outcome.outputs.is_empty()
@@ -345,10 +381,7 @@ impl<P: Specified> Driver<'_, P> {
         let options = self.options;
         let round = self.hosted.node.round(INSTANCE).unwrap_or(0);
         match self.hosted.node.status(INSTANCE).unwrap_or(Status::Running) {
-            Status::Stopped => {
-                let unknown = Alarm::Panic { round, function: "?", what: "stopped without an alarm".into() };
-                return Some(Ending::Stopped(self.alarm.clone().unwrap_or(unknown)));
-            }
+            Status::Stopped => return Some(stopped(self.alarm.clone(), round)),
             Status::Retired => {
                 let retired = *self.retired.get_or_insert(now);
                 let quiet = now >= self.straggler.max(retired) + options.linger;
@@ -373,11 +406,7 @@ impl<P: Specified> Driver<'_, P> {
         self.outcome.rounds = self.hosted.node.counters().rounds;
         self.outcome.seen = self.monitor.seen().cloned().collect();
         self.outcome.unfinished = self.hosted.node.unfinished(INSTANCE);
-        self.outcome.counters = *self.hosted.node.counters();
-        let losses = self.host.losses();
-        (self.outcome.overflow, self.outcome.strangers) = (losses.overflow, losses.strangers);
-        self.outcome.injected_loss = self.host.injected_loss;
-        self.outcome.full_disk = self.host.full_disk();
+        self.outcome.count(&self.host, self.hosted.node.counters());
         self.outcome.decided_after = self.retired.unwrap_or(now);
         self.outcome
     }

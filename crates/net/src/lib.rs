@@ -7,7 +7,8 @@
 //!                                        one loop    └── trace file: one write a turn, before anything is sent
 //! ```
 //!
-//! [`run`] takes one instance to its end; [`serve`] runs many for an application that goes on.
+//! [`run`] takes one instance to its end, and [`run_long_lived`] serves one that has none.
+//! [`serve`] runs many for an application that goes on.
 
 mod address;
 mod ask;
@@ -40,7 +41,7 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
-pub use driver::{Ending, Event, Options, Outcome, run};
+pub use driver::{Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived};
 pub use error::NetError;
 pub use host::frame_header;
 pub use load::{Load, Measured, Workload, load};

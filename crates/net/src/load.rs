@@ -206,7 +206,7 @@ fn nanos(duration: Duration) -> u64 {
 }
 
 /// The CPU time of this process so far, where the system tells it in nanoseconds.
-fn cpu_time() -> Option<Duration> {
+pub(crate) fn cpu_time() -> Option<Duration> {
     let text = std::fs::read_to_string("/proc/self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
 }

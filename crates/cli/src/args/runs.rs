@@ -9,9 +9,11 @@ use std::time::Duration;
 /// `run`
 #[derive(Arguments, Debug)]
 #[command(after_help = "Examples:\n  heardof run one_third_rule --cluster cluster.toml --id 0 --input 7 --trace p0.trace\n  \
-    heardof run paxos.rs --cluster cluster.toml --id 0\n\n\
-    Exit codes: 0 decided or halted; 1 stopped by an alarm; 2 usage or environment: wrong file, port in use, no peer answers, \
-    a log that cannot be trusted; \
+    heardof run paxos.rs --cluster cluster.toml --id 0\n  \
+    printf '7\\n8\\n' | heardof run raft --cluster cluster.toml --id 0 --time-limit 5s\n\n\
+    A long-lived algorithm reads requests from standard input and writes outputs to standard output, one JSON value per line.\n\n\
+    Exit codes: 0 decided or halted, or a long-lived process reached its limit; 1 stopped by an alarm; 2 usage or environment: wrong file, \
+    port in use, no peer answers, a log that cannot be trusted, a line that is not a request; \
     3 ended undecided")]
 pub struct Run {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
@@ -42,9 +44,19 @@ pub struct Run {
     /// Seed of coins and injected loss [default: random]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Exits with code 3 after this time without a decision, and reports which predicates the last rounds did not satisfy
+    /// Exits with code 3 after this time without a decision, and reports which predicates the last rounds did not satisfy. A
+    /// long-lived process ends normally
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
     pub time_limit: Option<Duration>,
+    /// Ends a long-lived process when it has completed at least this number of rounds
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
+    pub rounds: Option<usize>,
+    /// Runs an algorithm that decides once as a long-lived one: it reads requests, and stays after its decision
+    #[arg(long)]
+    pub long_lived: bool,
+    /// A long-lived process begins each phase at once, also without a request
+    #[arg(long)]
+    pub no_rest: bool,
     /// Prints one JSON object per line
     #[arg(long)]
     pub json: bool,
@@ -56,9 +68,10 @@ pub struct Run {
     heardof cluster paxos.rs -n 3 --kill 0@0ms\n  \
     heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms --inputs 7,8,9\n  \
     heardof cluster last_voting -n 5 --loss 0.2 --restarts 5\n  \
-    heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster last_voting -n 3 --html run.html\n\n\
-    Exit codes: 0 every survivor decided, decisions agree, and the recorded run replays; 1 one of these fails, and the problem is shown; \
-    2 usage or environment")]
+    heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster last_voting -n 3 --html run.html\n  \
+    heardof cluster raft -n 3 --lasts 5s --restarts 10\n  heardof cluster abd -n 3 --rounds 300 --loss 0.1\n\n\
+    Exit codes: 0 the recorded run replays and satisfies the specification; 1 it does not, and the problem is shown; \
+    2 usage or environment; 3 inconclusive: the run tested nothing, ran out of time, or the network violated an assumption")]
 pub struct Cluster {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
@@ -78,7 +91,7 @@ pub struct Cluster {
     /// Kills a process, as with `kill -9`, some time after the start: `2@50ms`; may be given several times
     #[arg(long = "kill", value_parser = parse::kill, value_name = "PROCESS@TIME")]
     pub kills: Vec<(usize, Duration)>,
-    /// Kills undecided processes this many times in total, as with `kill -9`, at random moments. Each restarts at once or after a pause,
+    /// Kills undecided or long-lived processes this many times in total, as with `kill -9`, at random moments. Each restarts at once or after a pause,
     /// and recovers from its disk
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub restarts: Option<usize>,
@@ -92,7 +105,13 @@ pub struct Cluster {
     /// The deadline of a round: a process that has not heard enough by then continues, unless the algorithm blocks
     #[arg(long, value_parser = parse::duration, default_value = "20ms", value_name = "TIME")]
     pub round_timeout: Duration,
-    /// Time limit for one run of the whole cluster; processes that are still running then are killed, and the run fails
+    /// How many rounds a long-lived algorithm runs [default: 1000, unless there is --lasts, --kill or --restarts]
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
+    pub rounds: Option<usize>,
+    /// How long a long-lived algorithm runs [default without --rounds: until 2s after the last --kill]
+    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    pub lasts: Option<Duration>,
+    /// Time limit for one run of the whole cluster, on top of --lasts; processes that are still running then are killed
     #[arg(long, value_parser = parse::duration, default_value = "30s", value_name = "TIME")]
     pub timeout: Duration,
     /// Number of consecutive runs, with seeds S, S + 1, ..; prints one line per run, and details only for failed runs
@@ -128,13 +147,18 @@ pub struct Certificates {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n\n\
-    Exit codes: 0 every state agrees; 1 a mismatch, and it is shown; \
-    2 usage or environment: a trace is damaged, or belongs to another run or algorithm"
+    The replay of a long-lived algorithm also evaluates its properties and invariants.\n\n\
+    Exit codes: 0 every state agrees; 1 a mismatch or a violation, and it is shown; \
+    2 usage or environment: a trace is damaged, or belongs to another run or algorithm; \
+    3 a long-lived run has no round, or violates an assumption"
 )]
 pub struct Replay {
     /// The traces of all processes of one run, and the source file (*.rs) of the algorithm unless it is built into this program
     #[arg(required = true, value_name = "TRACE")]
     pub traces: Vec<PathBuf>,
+    /// Evaluates every property and invariant in every round, however long that takes [default: for about a second each]
+    #[arg(long)]
+    pub all_rounds: bool,
     /// Where to draw what was found
     #[command(flatten)]
     pub pictures: Pictures,
@@ -160,8 +184,10 @@ impl Replay {
 /// `bench`
 #[derive(Arguments, Debug)]
 #[command(
-    after_help = "Examples:\n  heardof bench last_voting --in-flight 1,1000 --html bench.html\n  heardof bench paxos.rs --in-flight 20\n  taskset -c 0 heardof bench slot_voting   # all processes on one core\n\n\
-    Exit codes: 0 measured, and all processes decided the same; 1 they did not; 2 usage or environment"
+    after_help = "Examples:\n  heardof bench last_voting --in-flight 1,1000 --html bench.html\n  heardof bench paxos.rs --in-flight 20\n  taskset -c 0 heardof bench slot_voting   # all processes on one core\n  \
+    heardof bench raft --lasts 5s   # long-lived: every process always has a request\n\n\
+    Exit codes: 0 measured, and all processes decided the same; 1 they did not, or one failed; 2 usage or environment; \
+    3 a long-lived algorithm made no progress"
 )]
 pub struct Bench {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
@@ -170,7 +196,7 @@ pub struct Bench {
     /// How many processes, 1 to 64
     #[arg(short, value_parser = parse::count, default_value = "3", value_name = "NUMBER")]
     pub n: usize,
-    /// How many instances run at once: one measurement each
+    /// How many instances run at once: one measurement each. A long-lived algorithm has one instance, and ignores this
     #[arg(long, value_delimiter = ',', default_value = "1,20,1000,10000", value_parser = clap::value_parser!(u64).range(1..=50_000), value_name = "A,B,..")]
     pub in_flight: Vec<u64>,
     /// How long each measurement proposes new values

@@ -7,9 +7,11 @@
 //! ```
 
 use super::Plan;
+use super::process::{Process, Reaction};
 use crate::Failure;
-use serde_json::Value;
-use std::io::{BufRead, BufReader, Read};
+use crate::json_values::to_json;
+use heardof_sim::Chance;
+use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -23,31 +25,11 @@ const LONGEST_PAUSE: u32 = 5;
 const LINGER: &str = "500ms";
 /// The same where processes come back: they need the time to do so, seconds on a busy machine. Most end earlier, when all have finished.
 const LONG_LINGER: &str = "5s";
-
-/// What became of one process, in all its lives.
-#[derive(Default)]
-pub struct Process {
-    /// What it said last: output fields and values.
-    pub outputs: Vec<(String, String)>,
-    /// What it had said before it was killed, and came back.
-    pub before: Vec<(String, String)>,
-    /// Another process told it.
-    pub told: bool,
-    /// Killed for good.
-    pub killed: bool,
-    /// How it ended.
-    pub code: Option<i32>,
-    /// Its last line.
-    pub end: Option<Value>,
-    /// What it wrote where errors go.
-    pub errors: Vec<String>,
-    /// The round that brought its output.
-    pub decided_in: Option<u64>,
-    /// How often it was killed and started again.
-    pub restarts: u64,
-    /// It has been in its rounds, in this life or before.
-    entered: bool,
-}
+/// When a long-lived process has reached its limit, the others get this time and [`LONGEST_PAUSE`] round time-outs to reach theirs. They
+/// may need messages that no process sends any more.
+const GRACE: Duration = Duration::from_secs(1);
+/// One request in so many comes after a pause, so that there are rounds without one.
+const DELAYED_REQUESTS: u64 = 4;
 
 /// Kills of processes that were started again.
 #[derive(Clone, Copy, Default, Debug)]
@@ -85,6 +67,8 @@ struct Life {
     struck: Option<Struck>,
     /// When it is started again.
     again: Option<Duration>,
+    /// When it gets its next request.
+    request: Option<Duration>,
 }
 
 enum Event {
@@ -107,6 +91,12 @@ pub struct Lives<'a> {
     next: Option<Duration>,
     /// How many numbers were drawn.
     drawn: u64,
+    /// What requests are drawn from.
+    requests: Chance,
+    /// When the first long-lived process began its rounds.
+    begun: Option<Duration>,
+    /// When the remaining long-lived processes are killed, because one has reached its limit.
+    closing: Option<Duration>,
     send: Sender<Event>,
     news: Receiver<Event>,
 }
@@ -127,6 +117,9 @@ impl<'a> Lives<'a> {
             left: plan.args.restarts.unwrap_or(0) as u64,
             next: None,
             drawn: 0,
+            requests: Chance::of(plan.seed, 0),
+            begun: None,
+            closing: None,
             send,
             news,
         }
@@ -146,7 +139,7 @@ impl<'a> Lives<'a> {
         while self.lives.iter().any(|life| life.child.is_some() || life.again.is_some()) {
             let due = self.act()?;
             match self.news.recv_timeout(due.saturating_sub(self.start.elapsed()).max(Duration::from_micros(1))) {
-                Ok(Event::Line(id, line)) => self.lived.processes[id].hear(&line),
+                Ok(Event::Line(id, line)) => self.hear(id, &line),
                 Ok(Event::Error(id, line)) => self.lived.processes[id].errors.push(line),
                 Ok(Event::Closed(id)) => {
                     self.lives[id].open -= 1;
@@ -161,14 +154,36 @@ impl<'a> Lives<'a> {
         Ok(())
     }
 
-    /// Performs the kills and restarts that are due; returns when the next one is due.
+    fn hear(&mut self, id: usize, line: &str) {
+        let Some(run) = self.plan.long_lived else { return self.lived.processes[id].hear(line) };
+        if self.lived.processes[id].hear_long_lived(line) == Reaction::SendRequest {
+            let now = self.start.elapsed();
+            self.begun.get_or_insert(now);
+            let is_delayed = self.requests.below(DELAYED_REQUESTS) == 0;
+            let pause = if is_delayed { self.below(self.plan.args.round_timeout / 4) } else { Duration::ZERO };
+            self.lives[id].request = run.has_requests.then_some(now + pause);
+        }
+    }
+
+    /// Writes a generated request to a process. It has read all earlier ones, so the pipe is empty.
+    fn request(&mut self, id: usize) {
+        let sort = &self.plan.entry.machine.algorithm().request;
+        let request = sort.draw(self.lives.len(), &mut |bound| self.requests.below(bound));
+        if let (Some(request), Some(input)) = (request, self.lives[id].child.as_mut().and_then(|child| child.stdin.as_mut())) {
+            // The write fails only if the process has ended, which is noticed elsewhere.
+            let _ = input.write_all(format!("{}\n", to_json(&request, sort)).as_bytes());
+        }
+    }
+
+    /// Performs the kills, restarts and requests that are due; returns when the next one is due.
     fn act(&mut self) -> Result<Duration, Failure> {
         let now = self.start.elapsed();
-        let timeout = self.plan.args.timeout;
+        let lasts = self.plan.long_lived.and_then(|run| run.lasts).unwrap_or_default();
+        let timeout = self.closing.unwrap_or(self.plan.args.timeout.saturating_add(lasts));
         if now >= timeout {
-            self.lived.timed_out = true;
+            self.lived.timed_out = self.closing.is_none();
             for id in 0..self.lives.len() {
-                self.lives[id].again = None;
+                self.lived.processes[id].was_cut_off |= self.lives[id].again.take().is_some();
                 self.kill(id, Struck::TimeIsUp);
             }
             // Nothing is left to do but to wait for their ends.
@@ -181,21 +196,28 @@ impl<'a> Lives<'a> {
             if self.lives[id].again.is_some_and(|at| at <= now) {
                 self.begin(id)?;
             }
+            if self.lives[id].request.take_if(|at| *at <= now).is_some() {
+                self.request(id);
+            }
         }
         self.strike(now);
-        let again = self.lives.iter().filter_map(|life| life.again);
+        let again = self.lives.iter().flat_map(|life| [life.again, life.request]).flatten();
         Ok(self.doomed.iter().map(|(_, at)| *at).chain(again).chain(self.next).fold(timeout, Duration::min))
     }
 
-    /// If a kill is due, kills an undecided process that has entered a round.
+    /// If a kill is due, kills a process that has entered a round and is undecided or long-lived.
     fn strike(&mut self, now: Duration) {
+        let is_at_risk = |process: &Process| if self.plan.long_lived.is_some() { process.is_running } else { process.is_undecided() };
         let hit =
-            |id: &usize| self.lives[*id].child.is_some() && self.lives[*id].struck.is_none() && self.lived.processes[*id].is_undecided();
+            |id: &usize| self.lives[*id].child.is_some() && self.lives[*id].struck.is_none() && is_at_risk(&self.lived.processes[*id]);
         let victims: Vec<usize> = (0..self.lives.len()).filter(hit).collect();
-        if victims.is_empty() || self.left == 0 {
+        if victims.is_empty() || self.left == 0 || self.closing.is_some() {
             self.next = None;
         } else if self.next.is_none() {
-            self.next = Some(now + self.below(self.plan.args.round_timeout * LONGEST_CALM));
+            // In a run of a known length, the kills spread over about half of it.
+            let share = |(lasts, restarts): (Duration, usize)| lasts.div_f64(restarts as f64 + 1.0);
+            let spread = self.plan.long_lived.and_then(|run| run.lasts).zip(self.plan.args.restarts).map(share);
+            self.next = Some(now + self.below(spread.unwrap_or(self.plan.args.round_timeout * LONGEST_CALM)));
         } else if self.next.is_some_and(|at| at <= now) {
             let id = victims[self.draw() as usize % victims.len()];
             self.left -= 1;
@@ -221,6 +243,9 @@ impl<'a> Lives<'a> {
     fn ended(&mut self, id: usize) {
         let (life, process) = (&mut self.lives[id], &mut self.lived.processes[id]);
         process.code = life.child.take().and_then(|mut child| child.wait().ok()).and_then(|status| status.code());
+        if self.plan.long_lived.is_some() && process.end.as_ref().is_some_and(|end| end["ending"] != "Retired") && process.code == Some(0) {
+            self.closing.get_or_insert(self.start.elapsed() + GRACE + self.plan.args.round_timeout * LONGEST_PAUSE);
+        }
         match life.struck.take() {
             // It was faster than the kill.
             Some(Struck::ToComeBack) if process.code.is_some() => self.left += 1,
@@ -233,7 +258,8 @@ impl<'a> Lives<'a> {
                 self.lives[id].again = Some(self.start.elapsed() + pause);
             }
             Some(Struck::ForGood) => process.killed = process.code.is_none(),
-            Some(Struck::TimeIsUp) | None => {}
+            Some(Struck::TimeIsUp) => process.was_cut_off = process.code.is_none(),
+            None => {}
         }
     }
 
@@ -284,125 +310,14 @@ impl<'a> Lives<'a> {
         if let Some(storage) = plan.storage() {
             command.arg("--storage").arg(storage);
         }
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        if let Some(run) = plan.long_lived {
+            command.arg("--long-lived").args((!run.has_requests).then_some("--no-rest"));
+            command.args(run.rounds.iter().flat_map(|rounds| ["--rounds".into(), rounds.to_string()]));
+            let elapsed = self.begun.map_or(Duration::ZERO, |begun| self.start.elapsed().saturating_sub(begun));
+            let remaining = run.lasts.map(|lasts| lasts.saturating_sub(elapsed).as_millis().max(1));
+            command.args(remaining.iter().flat_map(|ms| ["--time-limit".into(), format!("{ms}ms")]));
+        }
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Ok(command)
-    }
-}
-
-impl Process {
-    /// Whether it has something to forget, and something to decide.
-    fn is_undecided(&self) -> bool {
-        self.entered && self.outputs.is_empty() && self.before.is_empty()
-    }
-
-    /// What is wrong with one that was not killed for good.
-    pub fn complaint(&self) -> Option<String> {
-        let why = self.errors.last().map_or(String::new(), |error| format!(": {error}"));
-        match (self.code, self.outputs.is_empty()) {
-            // It says itself why it does not take part.
-            (Some(2), _) => Some(format!("ended with exit code 2{why}")),
-            (_, true) => Some(format!("survived and has no output{why}")),
-            (Some(0), false) => None,
-            (code, false) => Some(format!("ended with {code:?}")),
-        }
-    }
-
-    /// What it had said before a crash, and what it says now of the same: two things, where there must be one.
-    pub fn contradiction(&self) -> Option<(String, String)> {
-        let differs = |(field, value): &&(String, String)| self.before.iter().any(|(f, v)| f == field && v != value);
-        let (field, now) = self.outputs.iter().chain(&self.before).find(differs)?;
-        let (_, before) = self.before.iter().find(|(f, v)| f == field && v != now)?;
-        Some((format!("{field} = {before}"), format!("{field} = {now}")))
-    }
-
-    /// It was killed, and will come back.
-    fn crash(&mut self) {
-        let mut before = std::mem::take(&mut self.before);
-        before.append(&mut self.outputs);
-        *self = Process { before, restarts: self.restarts + 1, entered: self.entered, ..Process::default() };
-    }
-
-    /// A line that `run --json` prints.
-    fn hear(&mut self, line: &str) {
-        let Ok(event) = serde_json::from_str::<Value>(line) else {
-            self.errors.push(format!("not JSON: {line}"));
-            return;
-        };
-        match event["event"].as_str() {
-            Some("entered") => self.entered = true,
-            Some("output") => {
-                self.set(&event);
-                self.decided_in = event["round"].as_u64();
-            }
-            Some("forwarded") => {
-                self.told = true;
-                event["outputs"].as_array().into_iter().flatten().for_each(|output| self.set(output));
-            }
-            Some("remembered") => event["outputs"].as_array().into_iter().flatten().for_each(|output| self.set(output)),
-            Some("refused") => self.errors.push(event["why"].as_str().unwrap_or_default().to_string()),
-            Some("recovered" | "disk_full" | "disk_has_room") => {}
-            Some("end") => self.end = Some(event),
-            _ => self.errors.push(format!("unknown event: {line}")),
-        }
-    }
-
-    fn set(&mut self, output: &Value) {
-        let text = |key: &str| output[key].as_str().unwrap_or_default().to_string();
-        let field = text("field");
-        self.outputs.retain(|(f, _)| *f != field);
-        self.outputs.push((field, text("value")));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const ENTERED: &str = r#"{"event":"entered","round":0}"#;
-
-    fn decided(value: &str) -> String {
-        format!(r#"{{"event":"output","field":"decision","round":3,"value":"{value}"}}"#)
-    }
-
-    fn after(lines: &[&str]) -> Process {
-        let mut process = Process::default();
-        lines.iter().for_each(|line| if *line == "crash" { process.crash() } else { process.hear(line) });
-        process
-    }
-
-    #[test]
-    fn a_kill_counts_while_there_is_something_to_forget_and_something_to_decide() {
-        let seven = decided("Some(7)");
-        let cases: [(&[&str], bool); 6] = [
-            (&[], false),
-            (&[ENTERED], true),
-            (&[ENTERED, "crash"], true),
-            (&[ENTERED, &seven], false),
-            (&[ENTERED, &seven, "crash"], false),
-            (&[ENTERED, "crash", r#"{"event":"forwarded","from":1,"outputs":[{"field":"decision","value":"Some(7)"}]}"#], false),
-        ];
-        for (lines, undecided) in cases {
-            assert_eq!(after(lines).is_undecided(), undecided, "{lines:?}");
-        }
-    }
-
-    #[test]
-    fn whoever_says_something_else_after_a_crash_is_caught() {
-        let (seven, eight) = (decided("Some(7)"), decided("Some(8)"));
-        assert_eq!(after(&[&seven, "crash", &seven]).contradiction(), None);
-        let [before, now] = ["decision = Some(7)", "decision = Some(8)"].map(String::from);
-        assert_eq!(after(&[&seven, "crash", &eight]).contradiction(), Some((before, now)));
-        assert!(after(&[&seven, "crash", &eight, "crash"]).contradiction().is_some());
-    }
-
-    #[test]
-    fn whoever_refuses_is_named_with_exit_code_and_reason() {
-        let mut process = after(&[ENTERED, "crash"]);
-        (process.code, process.errors) = (Some(2), vec!["error: p0.log: damaged at byte 27".into()]);
-        assert_eq!(process.complaint().as_deref(), Some("ended with exit code 2: error: p0.log: damaged at byte 27"));
-        (process.code, process.errors) = (Some(0), vec![]);
-        assert_eq!(process.complaint().as_deref(), Some("survived and has no output"));
-        process.hear(&decided("Some(7)"));
-        assert_eq!(process.complaint(), None);
     }
 }
