@@ -1,34 +1,17 @@
 //! The example as its users see it: three servers, of which the leader's is killed while clients add and reserve.
 
+mod http;
+
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-use std::process::{Child, Command, Stdio};
+use http::{PATIENCE, Servers, ask, await_start, now};
+use std::net::SocketAddr;
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-/// Far above what any answer takes, also on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// How many requests each client makes after the leader is gone.
 const AFTER: usize = 60;
-
-#[expect(clippy::disallowed_methods, reason = "histories of real processes have real times")]
-fn now() -> Instant {
-    Instant::now()
-}
-
-struct Servers(Vec<Child>);
-
-impl Drop for Servers {
-    fn drop(&mut self) {
-        for server in &mut self.0 {
-            // It may be gone already.
-            let _ = server.kill();
-            let _ = server.wait();
-        }
-    }
-}
 
 /// Starts them, and waits until all take requests.
 fn start(http: &[SocketAddr], peers: &[SocketAddr], clients: &[SocketAddr]) -> Servers {
@@ -38,23 +21,8 @@ fn start(http: &[SocketAddr], peers: &[SocketAddr], clients: &[SocketAddr]) -> S
         let words = [http.to_string(), me.to_string(), list(peers), list(clients)];
         servers.0.push(Command::new(env!("CARGO_BIN_EXE_inventory")).args(words).stdout(Stdio::piped()).spawn().expect("it starts"));
     }
-    for server in &mut servers.0 {
-        let mut line = String::new();
-        BufReader::new(server.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it speaks");
-        assert!(line.starts_with("http://"), "{line}");
-    }
+    servers.0.iter_mut().for_each(await_start);
     servers
-}
-
-/// The status and the body of an answer; `None`: it is unknown what came of the request.
-fn ask(address: SocketAddr, method: &str, path: &str) -> Option<(u16, String)> {
-    let mut stream = TcpStream::connect_timeout(&address, PATIENCE).ok()?;
-    stream.set_read_timeout(Some(PATIENCE)).ok()?;
-    write!(stream, "{method} {path} HTTP/1.1\r\nhost: inventory\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    let status = answer.split(' ').nth(1)?.parse().ok()?;
-    Some((status, answer.split_once("\r\n\r\n")?.1.to_string()))
 }
 
 /// One item: how many there are.
@@ -100,7 +68,7 @@ fn client(http: &[SocketAddr], first: usize, start: Instant, stop: &AtomicBool) 
         };
         let nanos = || start.elapsed().as_nanos() as u64;
         let called = nanos();
-        let output = match ask(http[at % http.len()], method, &path) {
+        let output = match ask(http[at % http.len()], method, &path, "") {
             Some((200, body)) => Some(Some(body.parse().unwrap_or_else(|_| panic!("{body}")))),
             Some((409, _)) => Some(None),
             other => {
@@ -132,7 +100,7 @@ fn killing_the_leader_loses_nothing() {
             .collect();
         // The first one leads a new log. It is killed once it has answered under load.
         let until = now() + PATIENCE;
-        while ask(http[0], "GET", "/item1").is_none_or(|(_, count)| count == "0") {
+        while ask(http[0], "GET", "/item1", "").is_none_or(|(_, count)| count == "0") {
             assert!(now() < until, "clients add to the stock");
         }
         servers.0[0].kill().expect("it runs");

@@ -2,26 +2,10 @@
 
 mod harness;
 
-use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
+use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Payload};
 use heardof_log::{Config, Entry, Log, State};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
-
-/// Bytes that serde takes at once, not one by one.
-pub struct Payload(Vec<u8>);
-
-impl Serialize for Payload {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_bytes(&self.0)
-    }
-}
-
-impl<'de> Deserialize<'de> for Payload {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Payload, D::Error> {
-        <&[u8]>::deserialize(from).map(|bytes| Payload(bytes.to_vec()))
-    }
-}
 
 impl State for Fold {
     type Command = Payload;

@@ -61,6 +61,9 @@ pub(crate) struct Pacing {
     idle_phases: u32,
     /// The phases that were skipped in a row by choice.
     skipped: usize,
+    /// How many further phases each coordinator gets its turn, because a round has ended at its deadline. A stale Raft candidate, for
+    /// example, catches up only in the term of another.
+    turns: usize,
     /// When the rest ends.
     pub(crate) wake_at: u64,
     probe_at: u64,
@@ -82,6 +85,7 @@ impl Pacing {
             pass: Pass::Lead,
             idle_phases: 0,
             skipped: 0,
+            turns: 0,
             wake_at: 0,
             probe_at: 0,
             offer: Offer::Empty,
@@ -115,7 +119,7 @@ impl Pacing {
         };
         if matches!(self.pass, Pass::Lead | Pass::Join) {
             self.idle_phases = self.idle_phases.saturating_add(1);
-            self.skipped = 0;
+            (self.skipped, self.turns) = (0, self.turns.saturating_sub(1));
         }
     }
 
@@ -129,7 +133,7 @@ impl Pacing {
         let hurries = self.offer == Offer::Waiting && self.attempt == Attempt::First && self.reads == Reads::AsCoordinator;
         let is_claimed = self.claims.get(next.coordinator.index()) == Some(&Some(next.first_round));
         let is_foreign = self.settings.shortcuts == Shortcuts::Phases && next.coordinator != self.me;
-        self.gives_up_on(next.coordinator) || (is_foreign && hurries && !is_claimed)
+        self.gives_up_on(next.coordinator) || (is_foreign && hurries && !is_claimed && self.turns == 0)
     }
 
     /// Whether the rounds of a phase with this coordinator end at once.
@@ -153,6 +157,7 @@ impl Pacing {
 
     /// Notes that `q` was missing at a deadline.
     pub(crate) fn missed(&mut self, q: Pid) {
+        self.turns = self.trust.len() - 1;
         let trust = &mut self.trust[q.index()];
         *trust = if *trust == Trust::Alive { Trust::Probed } else { Trust::Suspected };
     }

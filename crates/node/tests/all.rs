@@ -6,6 +6,7 @@ mod cluster;
 mod hostile;
 #[path = "support/many.rs"]
 mod interleaved;
+mod long_lived;
 mod many;
 mod monitor;
 #[path = "../examples/hostile/mutate.rs"]

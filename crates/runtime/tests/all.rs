@@ -1,1 +1,6 @@
 //! Runtimes on loopback.
+
+mod instances;
+mod log;
+mod requests;
+mod support;

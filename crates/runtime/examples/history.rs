@@ -1,0 +1,56 @@
+//! Whether the cost of a command depends on the length of the log. Three processes of the catalogue's Raft run in this program, with 64
+//! commands in flight: `history [DIRECTORY]`. With a directory, which must be empty, they use disks. Needs Linux.
+
+use heardof_algorithms::Raft;
+use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
+use std::error::Error;
+use std::path::PathBuf;
+use std::time::Duration;
+
+type Log = Runtime<Raft<Batch<String>>>;
+
+const IN_FLIGHT: u64 = 64;
+/// The commands of one measurement.
+const MEASURED: u64 = 1000 * IN_FLIGHT;
+const IDLE: Duration = Duration::from_secs(5);
+
+/// The CPU time of all threads, in microseconds.
+fn cpu() -> Result<f64, Box<dyn Error>> {
+    let mut nanoseconds = 0.0;
+    for task in std::fs::read_dir("/proc/self/task")? {
+        let times = std::fs::read_to_string(task?.path().join("schedstat"))?;
+        nanoseconds += times.split(' ').next().unwrap_or_default().parse::<f64>()?;
+    }
+    Ok(nanoseconds / 1e3)
+}
+
+/// Commits at least `count` commands of 128 bytes. Returns the CPU time of one.
+fn commit(log: &Log, count: u64) -> Result<f64, Box<dyn Error>> {
+    let (before, command) = (cpu()?, "x".repeat(128));
+    for _ in 0..count.div_ceil(IN_FLIGHT) {
+        log.submit_all((0..IN_FLIGHT).map(|_| command.clone())).into_iter().try_for_each(|answer| answer.wait().map(drop))?;
+    }
+    Ok((cpu()? - before) / count as f64)
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let directory = std::env::args_os().nth(1).map(PathBuf::from);
+    let addresses = heardof_net::reserve_addresses(3)?;
+    let start = |id| {
+        let builder = Log::builder(Cluster::local("history", TransportKind::Tcp, addresses.to_vec()), id);
+        directory.iter().fold(builder, |builder, directory| builder.storage(directory)).start(())
+    };
+    let logs = [0, 1, 2].map(start).into_iter().map(|log| log.wait()).collect::<Result<Vec<_>, _>>()?;
+    commit(&logs[0], 10_000)?;
+    let early = commit(&logs[0], MEASURED)?;
+    let between = commit(&logs[0], 1_000_000 - 10_000 - MEASURED)?;
+    let late = commit(&logs[0], MEASURED)?;
+    println!(
+        "CPU per command: {early:.2} µs after 10 000, {between:.2} µs in between, {late:.2} µs after 1 000 000: {:.2} times",
+        late / early
+    );
+    let before = cpu()?;
+    assert!(logs[0].with_timeout(IDLE).wait_for(|_| None::<()>).wait().is_err(), "only the time-out ends the wait");
+    println!("idle, all three processes: {:.2} % of a core", (cpu()? - before) / IDLE.as_micros() as f64 * 100.0);
+    Ok(())
+}

@@ -1,0 +1,75 @@
+//! The catalogue's Raft in the [side-by-side benchmark](harness): a thread for each client submits typed commands and waits for their
+//! answers, and one thread applies the committed commands.
+
+#[path = "../../log/examples/harness/mod.rs"]
+mod harness;
+
+use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Payload};
+use heardof_algorithms::Raft;
+use heardof_runtime::{Batch, Cluster, Commands, Runtime, TransportKind};
+use std::io::{Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::Mutex;
+
+type Log = Runtime<Raft<Batch<Payload>>>;
+
+struct Machine(Mutex<(Fold, Commands<Payload>)>);
+
+impl Machine {
+    /// Applies what is committed. Returns the digest of the state, and the number of commands.
+    fn apply(&self) -> Option<(u64, u64)> {
+        let (state, commands) = &mut *self.0.lock().ok()?;
+        while let Some((_, command)) = commands.try_next().ok()? {
+            state.add(&command.0);
+        }
+        Some((state.fold ^ state.count, state.count))
+    }
+}
+
+fn serve(log: &Log, machine: &Machine, leads: bool, mut client: TcpStream) -> Option<()> {
+    client.set_nodelay(true).ok()?;
+    let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
+    loop {
+        filled += client.read(&mut buffer[filled..]).ok().filter(|count| *count > 0)?;
+        let (mut rest, mut payloads) = (&buffer[..filled], vec![]);
+        while let Some(request) = harness::request(&mut rest) {
+            let (id, payload) = request.split_first_chunk()?;
+            let answer = match u64::from_le_bytes(*id) {
+                ASK_LEADER if leads => ASK_LEADER,
+                ASK_LEADER => NOT_LEADER,
+                ASK_DIGEST => machine.apply()?.0,
+                id => {
+                    payloads.push(payload);
+                    id
+                }
+            };
+            out.extend_from_slice(&answer.to_le_bytes());
+        }
+        let answers = log.submit_all(payloads.iter().map(|payload| Payload(payload.to_vec())));
+        let used = filled - rest.len();
+        buffer.copy_within(used..filled, 0);
+        filled -= used;
+        answers.into_iter().try_for_each(|answer| answer.wait().map(drop)).ok()?;
+        machine.apply()?;
+        client.write_all(&out).ok()?;
+        out.clear();
+    }
+}
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let config = harness::config()?;
+    let listener = TcpListener::bind(config.client_addresses[config.me].to_string())?;
+    let addresses = config.peer_addresses.iter().map(|address| address.to_string().parse()).collect::<Result<_, _>>()?;
+    let builder = Log::builder(Cluster::local("peers", TransportKind::Tcp, addresses), config.me);
+    let log = &config.storage.into_iter().fold(builder, |builder, directory| builder.storage(directory)).start(()).wait()?;
+    let machine = &Machine(Mutex::new((Fold::default(), log.commands())));
+    // Any process takes commands. The benchmark wants one that leads.
+    let leads = config.me == 0;
+    std::thread::scope(|scope| {
+        if !leads {
+            scope.spawn(|| while machine.apply().is_some_and(|(_, count)| log.commands().from(count).wait().is_ok()) {});
+        }
+        listener.incoming().try_for_each(|client| client.map(|client| _ = scope.spawn(move || serve(log, machine, leads, client))))
+    })?;
+    Ok(())
+}
