@@ -26,9 +26,15 @@ pub(crate) fn window(kind: SectionKind, message: &[u8], offset: usize) -> impl I
     fragments.map(move |(k, bytes)| Fragment { kind, total, offset: (offset + k * FRAGMENT) as u32, bytes })
 }
 
-/// The messages of more than one window whose receivers may ask for the rest, by receiver, instance and round.
 #[derive(Debug, Default)]
-pub(crate) struct Outgoing(BTreeMap<(Pid, InstanceId, u64), Upload>);
+pub(crate) struct Outgoing {
+    /// The messages of more than one window whose receivers may ask for the rest, by receiver, instance and round.
+    uploads: BTreeMap<(Pid, InstanceId, u64), Upload>,
+    /// Longer messages are lost. With `None`, a message above the limit stops its instance.
+    pub(crate) drops_above: Option<usize>,
+    /// The length of the last message above the limit.
+    pub(crate) dropped: Option<usize>,
+}
 
 #[derive(Debug)]
 struct Upload {
@@ -43,25 +49,25 @@ struct Upload {
 impl Outgoing {
     /// Keeps a message, unless the receiver would refuse it as one too many.
     pub(crate) fn insert(&mut self, key: (Pid, InstanceId, u64), kind: SectionKind, message: &Arc<Vec<u8>>) {
-        let kept: usize = self.0.iter().filter(|((to, ..), _)| *to == key.0).map(|(_, upload)| upload.message.len()).sum();
+        let kept: usize = self.uploads.iter().filter(|((to, ..), _)| *to == key.0).map(|(_, upload)| upload.message.len()).sum();
         if kept + message.len() <= MAX_LARGE_MESSAGE {
-            self.0.entry(key).or_insert(Upload { kind, message: message.clone(), expires: None, is_moving: false });
+            self.uploads.entry(key).or_insert(Upload { kind, message: message.clone(), expires: None, is_moving: false });
         }
     }
 
     /// The message of which the receiver wants the window at `offset`.
     pub(crate) fn more(&mut self, now: u64, key: (Pid, InstanceId, u64), offset: usize) -> Option<(SectionKind, Arc<Vec<u8>>)> {
-        let upload = self.0.get_mut(&key)?;
+        let upload = self.uploads.get_mut(&key)?;
         (upload.expires, upload.is_moving) = (Some(now.saturating_add(TRANSFER_STALL)), true);
         let (kind, message) = (upload.kind, upload.message.clone());
         if offset.saturating_add(WINDOW) >= message.len() {
-            self.0.remove(&key);
+            self.uploads.remove(&key);
         }
         (offset < message.len()).then_some((kind, message))
     }
 
     pub(crate) fn expire(&mut self, now: u64) {
-        self.0.retain(|_, upload| {
+        self.uploads.retain(|_, upload| {
             // `now` was read before the message was encoded.
             let encoding = upload.message.len() as u64 * NANOS_PER_BYTE;
             now < *upload.expires.get_or_insert(now.saturating_add(TRANSFER_STALL + encoding))
@@ -70,7 +76,7 @@ impl Outgoing {
 
     /// Whether a peer is receiving a message of this instance.
     pub(crate) fn is_moving(&self, instance: InstanceId, now: u64) -> bool {
-        self.0.iter().any(|((_, id, _), upload)| *id == instance && upload.is_moving && upload.expires.is_some_and(|at| now < at))
+        self.uploads.iter().any(|((_, id, _), upload)| *id == instance && upload.is_moving && upload.expires.is_some_and(|at| now < at))
     }
 }
 

@@ -71,7 +71,7 @@ pub(crate) const MAX_ROUNDS_BEHIND: u64 = 1 << 44;
 pub(crate) const SHORTEST_REST_DIVISOR: u64 = 8;
 
 /// The longest pause between two phases of a long-lived instance, in round time-outs.
-pub const LONGEST_REST: u64 = 10;
+pub const LONGEST_REST: u64 = 20;
 
 /// A journal of fewer bytes is not replaced by a checkpoint.
 pub const SHORTEST_JOURNAL: usize = 4096;

@@ -69,6 +69,8 @@ pub(crate) struct Pacing {
     probe_at: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
+    /// The request came right after the phase of the one before, so another one will probably follow.
+    is_streak: bool,
     reads: Reads,
 }
 
@@ -90,6 +92,7 @@ impl Pacing {
             probe_at: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
+            is_streak: false,
             reads: Reads::Unknown,
         }
     }
@@ -185,7 +188,15 @@ impl Pacing {
         may_be_skipped && self.offer == Offer::Waiting && self.claims[self.me.index()] <= Some(round)
     }
 
+    /// How long the coordinator's broadcast in the last round of a phase may wait for the first message of its next phase.
+    pub(crate) fn linger(&self, round: u64) -> u64 {
+        let leads_next = self.is_streak && self.reads == Reads::AsCoordinator && self.claims.iter().all(|claim| *claim <= Some(round));
+        let lingers = leads_next && self.settings.shortcuts == Shortcuts::Phases && matches!(self.offer, Offer::Read { .. });
+        if lingers { self.round_timeout / SHORTEST_REST_DIVISOR } else { 0 }
+    }
+
     pub(crate) fn set_offer(&mut self, now: u64, offer: Offer, attempt: Attempt) {
+        self.is_streak = matches!(self.offer, Offer::Read { .. }) && self.idle_phases == 1 && self.pass == Pass::Rest;
         (self.offer, self.attempt) = (offer, attempt);
         if offer == Offer::Waiting {
             self.wake_at = self.wake_at.min(now.saturating_add(self.round_timeout));

@@ -205,6 +205,16 @@ impl SendQueues {
         self.outgoing.get_or_insert_default();
     }
 
+    /// Drops a large message of more than `limit` bytes as if the lane were full, instead of reporting it as too large.
+    pub(crate) fn drop_above(&mut self, limit: usize) {
+        self.outgoing.get_or_insert_default().drops_above = Some(limit);
+    }
+
+    /// The length of the last message that was dropped for its size since the last call.
+    pub(crate) fn take_dropped(&mut self) -> Option<usize> {
+        self.outgoing.as_mut()?.dropped.take()
+    }
+
     /// The length of the longest message.
     pub(crate) fn limit(&self) -> usize {
         if self.outgoing.is_some() { MAX_LARGE_MESSAGE } else { MAX_MESSAGE }
@@ -214,8 +224,14 @@ impl SendQueues {
     #[cold]
     #[inline(never)]
     fn fragment(&mut self, to: Option<Pid>, kind: SectionKind, instance: u64, round: u64, length: usize) -> Result<bool, TooLarge> {
-        let Some(outgoing) = self.outgoing.as_mut().filter(|_| length <= MAX_LARGE_MESSAGE) else { return Err(TooLarge(length)) };
+        let Some(outgoing) = &mut self.outgoing else { return Err(TooLarge(length)) };
         let lane = to.map_or(&mut self.filling.shared, |to| &mut self.filling.own[to.index()]);
+        if length > outgoing.drops_above.unwrap_or(MAX_LARGE_MESSAGE) {
+            lane.bytes.truncate(lane.end);
+            lane.bytes.shrink_to(MAX_ROOM);
+            outgoing.dropped = Some(length);
+            return if outgoing.drops_above.is_some() { Ok(false) } else { Err(TooLarge(length)) };
+        }
         let message = Arc::new(lane.bytes.split_off(lane.end + SECTION_HEADER));
         if length > WINDOW {
             let receivers = Pid::all(self.n).filter(|q| *q != self.me && to.is_none_or(|to| to == *q));

@@ -1,12 +1,13 @@
 //! Long-lived nodes on a lossless network in virtual time: what a request costs, and what recovery accepts. Faults are the subject of the
 //! simulator.
 
+use heardof::core::context::Coin;
 use heardof::core::describe::describe;
 use heardof::prelude::*;
 use heardof_algorithms::Raft;
 use heardof_node::limits::LONGEST_REST;
 use heardof_node::storage::Entry;
-use heardof_node::{Attempt, Config, LongLived, NoApp, Node, Offer, Output, RecoverError};
+use heardof_node::{Attempt, Config, LongLived, NoApp, Node, Offer, Output, RecoverError, wire};
 use std::collections::BTreeMap;
 
 const TIMEOUT: u64 = 50_000_000;
@@ -115,8 +116,9 @@ impl Cluster {
 fn a_request_costs_one_term_whatever_the_length_of_the_log() {
     let mut cluster = Cluster::new();
     let costs: Vec<Cost> = (0..500).map(|_| cluster.request(0, "command")).collect();
-    assert_eq!([0, 1, 2].map(|p| cluster.applied(p)), [500; 3]);
-    assert_eq!((costs[10].frames, costs[10].time), (10, 0));
+    assert_eq!((costs[10].frames, costs[10].time), (8, 0), "the commit travels with the next request for votes");
+    let last_commit = cluster.run(|cluster| (0..3).all(|p| cluster.applied(p) == 500));
+    assert!(last_commit.time <= TIMEOUT / 8, "{last_commit:?}");
     assert_eq!(costs[499], costs[10]);
     let average = costs.iter().map(|cost| cost.stored).sum::<usize>() / costs.len();
     assert!(average < 2 * costs[10].stored, "checkpoints cost {average} bytes for each request");
@@ -176,4 +178,37 @@ fn the_record_of_a_node_without_a_journal_is_recovered() {
     (0..3).for_each(|_| _ = cluster.request(0, "command"));
     assert!(cluster.applied(0) >= 2);
     assert_eq!(recovered(0, &cluster.disks[0]).unwrap().state(0), cluster.node(0).state(0));
+}
+
+#[test]
+fn arbitrary_signals_stop_no_process() {
+    let mut cluster = Cluster::new();
+    let header = wire::Header { cluster: heardof::core::value::digest_bytes(b"test"), fingerprint: 0, sender: Pid::new(1) };
+    for seed in 0..3000 {
+        let bits = Coin::scramble(seed);
+        let word = |shift: u32| [0, 1, 2, 1_919_680, 1 << 30, u32::MAX][(bits >> shift) as usize % 6].to_le_bytes();
+        let payload = [&[(bits % 10) as u8, (bits >> 4) as u8 % 3][..], &word(8), &word(12), &[0, 7]].concat();
+        let round = [0, 1, cluster.node(0).round(0).unwrap() + (bits >> 16) % 8, 1 << 50, u64::MAX][(bits >> 20) as usize % 5];
+        let payload = &payload[..[1, 5, 10, 11, 12][(bits >> 24) as usize % 5]];
+        let section = wire::Section { kind: wire::SectionKind::Here, instance: (bits >> 28) % 2, count: 1, round, payload };
+        let (now, mut sections) = (cluster.cost.time, vec![]);
+        wire::put_section(&mut sections, &section);
+        cluster.node(0).handle_frame(now, Pid::new(1), &wire::frame(&header, &sections), &mut NoApp);
+        while cluster.deliver() {}
+    }
+    assert!(cluster.node(0).counters().frames_in > 3000);
+    (0..3).for_each(|_| _ = cluster.request(0, "command"));
+    assert!(cluster.applied(0) > 0);
+}
+
+#[test]
+fn a_message_above_the_limit_is_lost_and_its_sender_goes_on() {
+    let mut cluster = Cluster::new();
+    cluster.node(0).drop_messages_above(100_000);
+    cluster.request(0, &"x".repeat(100_000));
+    assert!(cluster.node(0).poll_dropped_message() > Some(100_000) && cluster.node(0).poll_dropped_message().is_none());
+    assert_eq!(recovered(0, &cluster.disks[0]).unwrap().state(0), cluster.node(0).state(0));
+    cluster.request(1, "command");
+    cluster.run(|cluster| cluster.applied(0) > 0);
+    assert_eq!(cluster.node(0).state(0).unwrap().applied[0].command, "command");
 }

@@ -3,6 +3,7 @@
 use heardof_core::Pid;
 use heardof_net::Refused;
 use heardof_node::Alarm;
+use heardof_node::limits::MAX_LARGE_MESSAGE;
 use std::fmt;
 
 /// An event for the operator.
@@ -13,6 +14,8 @@ pub enum Event {
     WaitingFor(Vec<Pid>),
     /// It refuses a peer. Reported once for each peer and reason.
     Refused(Refused),
+    /// The algorithm has sent a message of this many bytes, which is above the limit. It counts as lost.
+    MessageDropped(usize),
     /// An instance has stopped at this process.
     Alarm {
         /// Its number.
@@ -30,6 +33,9 @@ impl fmt::Display for Event {
                 write!(f, "starting: waiting for {}; the first start needs all processes", peers.join(", "))
             }
             Event::Refused(refused) => write!(f, "{refused}"),
+            Event::MessageDropped(bytes) => {
+                write!(f, "dropped a message of {bytes} bytes, because the limit is {MAX_LARGE_MESSAGE}; is a peer too far behind?")
+            }
             Event::Alarm { instance, alarm } => write!(f, "instance {instance}: {alarm}"),
         }
     }

@@ -7,6 +7,7 @@ use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
+use heardof_node::limits::MAX_LARGE_MESSAGE;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::sync::Arc;
 use std::time::Duration;
@@ -119,6 +120,7 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
     }
 
     fn begin(&mut self, node: &mut Node<P>) {
+        node.drop_messages_above(MAX_LARGE_MESSAGE);
         let begun = self.work.begin(node);
         self.check(begun);
     }
@@ -136,6 +138,9 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         if self.starter.is_some() && self.waker.is_some() && self.failure.is_none() {
             let admitted = self.admit(node, now);
             self.check(admitted);
+        }
+        if let Some(bytes) = node.poll_dropped_message() {
+            (self.on_event)(&Event::MessageDropped(bytes));
         }
         if now >= self.expires_at {
             self.expires_at = now + DEADLINE_TICK.as_nanos() as u64;

@@ -82,6 +82,7 @@ impl<P: Process> Instance<P> {
         let offer = requests.offer.clone();
         self.ctx.ask(offer);
         self.claim(turn);
+        turn.shared.config.linger = if self.ctx.is_coordinator() { pacing(turn.shared).linger(self.round) } else { 0 };
         if self.k == 0 && pacing(turn.shared).probes(turn.now) {
             for q in turn.shared.others() {
                 if pacing(turn.shared).suspects(q) {

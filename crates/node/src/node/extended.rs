@@ -52,6 +52,18 @@ impl<P: Process> Node<P> {
         self.shared.early.allow(MAX_LARGE_MESSAGE);
     }
 
+    /// Treats a large message of more than `limit` bytes as lost, so that it does not stop its instance. The limit is at most
+    /// [`MAX_LARGE_MESSAGE`]. The driver has to report [such messages](Node::poll_dropped_message). Implies large messages.
+    pub fn drop_messages_above(&mut self, limit: usize) {
+        self.allow_large_messages();
+        self.shared.send_queues.drop_above(limit.min(MAX_LARGE_MESSAGE));
+    }
+
+    /// The length of the last message that was [too long](Node::drop_messages_above) since the last call.
+    pub fn poll_dropped_message(&mut self) -> Option<usize> {
+        self.shared.send_queues.take_dropped()
+    }
+
     /// Unless this process recovers a record, it starts only when every peer has confirmed that it never heard the process. Otherwise a
     /// process that restarts without its state could contradict its earlier messages. All processes must call this, before
     /// [`recover`](Node::recover), and their [seeds](Config::seed) must differ between starts. Implies large messages, and reserves the
@@ -186,7 +198,11 @@ impl<P: Process> Node<P> {
                 let is_sent = self.shared.send_queues.next_window(now, from, instance, round, offset as usize);
                 self.shared.counters.lane_full += u64::from(!is_sent);
             }
-            Some(Signal::Claim) => self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round)),
+            Some(Signal::Claim) => {
+                self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
+                // The peer may wait for a lingering message before it begins its phase.
+                self.hurry();
+            }
             Some(signal @ (Signal::Probe | Signal::Position)) => {
                 if let Some(place) = self.long_lived_place() {
                     self.event(now, place, app, |instance, turn| instance.positioned(turn, from, round, signal));
