@@ -324,9 +324,12 @@ pub struct Simulate {
     /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
     pub parameters: Vec<String>,
-    /// How many instances run at once [default: 20]
+    /// How many instances each run has [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub instances: Option<u64>,
+    /// How many rounds the first instance of a long-lived algorithm runs under faults. The others run for a few phases [default: 100]
+    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    pub rounds: Option<u32>,
     /// The kinds of fault to inject, such as `loss,crash`, or `none` [default: all]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,

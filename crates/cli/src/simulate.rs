@@ -2,6 +2,7 @@
 
 mod drawn;
 mod sizes;
+mod subject;
 
 use crate::args;
 use crate::check::threads;
@@ -16,6 +17,7 @@ use heardof_sim::campaign::{MAX_CHOICES, open_parameters};
 use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
 use sizes::OfSize;
+use subject::{Runs, Subject};
 
 pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, Failure> {
     let start = now();
@@ -32,10 +34,10 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     if let Some(seed) = args.seed {
         return one(&entries, args, &swarm, seed);
     }
-    let (mut verdict, mut results, mut total, mut runs) = (Verdict::Holds, vec![], 0, 0);
+    let (mut verdict, mut results, mut total, mut count) = (Verdict::Holds, vec![], 0, 0);
     let mut album = Album::new(&args.pictures);
     for (k, entry) in entries.iter().enumerate() {
-        let begun = now();
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds)?);
         let bar = spinner(args.json);
         // What time there is, is there for all.
         let limit = args.time_limit.map(|limit| limit.saturating_sub(start.elapsed()) / (entries.len() - k) as u32);
@@ -48,31 +50,30 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
         let seeds = args.from..args.from.saturating_add(args.seeds);
         let campaign = Campaign { swarm: of_entry(&swarm, entry), seeds, threads: threads(args.threads), going: &going };
         let swarm = &campaign.swarm;
-        let (tally, sizes) = match &args.n {
-            Some(n) if n.parts.len() > 1 => sizes::each(entry, &campaign, n)?,
-            _ => (entry.typed.simulate(&campaign)?, vec![]),
+        let (runs, sizes) = match &args.n {
+            Some(n) if n.parts.len() > 1 => sizes::each(&subject, &campaign, n)?,
+            _ => (subject.simulate(&campaign)?, vec![]),
         };
-        let seconds = begun.elapsed().as_secs_f64();
+        let (tally, seconds) = (&runs.tally, begun.elapsed().as_secs_f64());
         bar.set_message(format!("{}: shrinking the failing run", entry.name));
         let smallest = match tally.first.first_key_value() {
-            Some((_, (plan, failures))) => Some(entry.typed.shrink(plan, failures[0].what, &campaign)?),
+            Some((_, (plan, failures))) => Some(subject.typed().shrink(plan, failures[0].what, &campaign)?),
             None => None,
         };
-        let n = sizes_again(args, &tally);
-        album.add(entry, &campaign, &tally, smallest.as_ref(), &|seed| reproduce(entry, args, &n, swarm.slots, seed))?;
+        let n = sizes_again(args, tally);
+        album.add(&subject, &campaign, &runs, smallest.as_ref(), &|seed| reproduce(entry, args, &n, seed))?;
         bar.finish_and_clear();
-        let one = verdict_of(tally.failed_runs > 0, tally.process_rounds);
-        verdict = verdict.and(one);
+        verdict = verdict.and(subject.verdict(&runs));
         total += tally.process_rounds;
-        runs += tally.runs;
+        count += tally.runs;
         if !args.json {
-            print(entry, &tally, swarm, seconds, campaign.threads);
+            print(&subject, &runs, swarm, seconds, campaign.threads);
             sizes::print(&sizes);
             if let Some(smallest) = &smallest {
-                print_failures(&reproduce(entry, args, &n, swarm.slots, smallest.plan.seed), &tally, smallest);
+                print_failures(&reproduce(entry, args, &n, smallest.plan.seed), &subject, tally, smallest);
             }
         }
-        results.push(result(entry, &tally, &sizes, swarm, seconds));
+        results.push(subject.add_json(result(entry, tally, &sizes, swarm, seconds), &runs));
     }
     album.write(args.json)?;
     let seconds = start.elapsed().as_secs_f64();
@@ -84,18 +85,10 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
             Verdict::Violated => "RUNS FAIL",
             Verdict::Undecided => "UNDECIDED",
         };
-        let (each, total) = (grouped((total / runs.max(1)).into()), grouped(total.into()));
+        let (each, total) = (grouped((total / count.max(1)).into()), grouped(total.into()));
         println!("{} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)", entries.len());
     }
     Ok(verdict)
-}
-
-/// The last line of a simulation that replayed nothing.
-const NO_ROUND: &str = "UNDECIDED: no process completed a round, so nothing was tested";
-
-/// Runs in which no process completed a round are no evidence.
-fn verdict_of(failed: bool, process_rounds: u64) -> Verdict {
-    if !failed && process_rounds == 0 { Verdict::Undecided } else { Verdict::of(!failed) }
 }
 
 /// Refuses an algorithm whose inputs or parameters are too many to draw from.
@@ -139,11 +132,13 @@ fn of_entry(swarm: &Swarm, entry: &Entry) -> Swarm {
 }
 
 /// What is to be said again, so that a seed means the same run.
-fn options(args: &args::Simulate, n: &str, slots: u64) -> String {
+fn options(args: &args::Simulate, n: &str) -> String {
     let n = if n.is_empty() { String::new() } else { format!(" -n {n}") };
-    let instances = if slots == Swarm::default().slots { String::new() } else { format!(" --instances {slots}") };
+    let instances = args.instances.filter(|slots| *slots != Swarm::default().slots);
+    let instances = instances.map_or(String::new(), |slots| format!(" --instances {slots}"));
+    let rounds = args.rounds.map_or(String::new(), |rounds| format!(" --rounds {rounds}"));
     let faults = args.faults.as_ref().map_or(String::new(), |faults| format!(" --faults {faults}"));
-    n + &instances + &faults
+    n + &instances + &rounds + &faults
 }
 
 /// The numbers of processes that the seed of the first run that fails was drawn with: of a list, each was run by itself.
@@ -156,8 +151,8 @@ fn sizes_again(args: &args::Simulate, tally: &Tally) -> String {
 }
 
 /// The command that shows a run again.
-fn reproduce(entry: &Entry, args: &args::Simulate, n: &str, slots: u64, seed: u64) -> String {
-    format!("{} simulate {} --seed {seed}{}", program(), entry.argument(), options(args, n, slots))
+fn reproduce(entry: &Entry, args: &args::Simulate, n: &str, seed: u64) -> String {
+    format!("{} simulate {} --seed {seed}{}", program(), entry.argument(), options(args, n))
 }
 
 /// One run of each algorithm, told. On a page of all of them each is shown undisturbed first.
@@ -165,31 +160,32 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
     let (mut verdict, mut results, start) = (Verdict::Holds, vec![], now());
     let mut album = Album::new(&args.pictures);
     for entry in entries {
-        let begun = now();
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds)?);
+        let swarm = of_entry(swarm, entry);
         if args.all && args.pictures.any() {
-            let swarm = Swarm { allowed: vec![], ..of_entry(swarm, entry) };
+            let swarm = Swarm { allowed: vec![], ..swarm.clone() };
             let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
-            let judged = entry.typed.simulate_one(seed, &campaign)?;
-            album.one(entry, &campaign, &judged, &|seed| {
+            let judged = subject.typed().simulate_one(seed, &campaign)?;
+            album.one(&subject, &campaign, &judged, &|seed| {
                 format!("{} simulate {} --seed {seed} --faults none", program(), entry.argument())
             })?;
         }
-        let campaign = Campaign { swarm: of_entry(swarm, entry), seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
-        let judged = entry.typed.simulate_one(seed, &campaign)?;
+        let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
+        let judged = subject.typed().simulate_one(seed, &campaign)?;
         let seconds = begun.elapsed().as_secs_f64();
-        let rounds: u64 = judged.outcome.findings.iter().map(|f| f.process_rounds).sum();
-        let one = verdict_of(!judged.failures.is_empty(), rounds);
-        verdict = verdict.and(one);
-        album.one(entry, &campaign, &judged, &|seed| reproduce(entry, args, &sizes_again(args, &Tally::default()), swarm.slots, seed))?;
+        // A seed always gives the same run, so this is the coverage of the one above.
+        let runs = subject.simulate(&campaign)?;
+        let rounds = runs.tally.process_rounds;
+        verdict = verdict.and(subject.verdict(&runs));
+        album.one(&subject, &campaign, &judged, &|seed| reproduce(entry, args, &sizes_again(args, &Tally::default()), seed))?;
         if args.json {
-            results.push(
-                json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
+            let result = json!({ "algorithm": entry.name, "seed": seed, "process_rounds": rounds, "log": format!("{:016x}", judged.outcome.log),
                 "failures": said(&judged.failures), "excused": judged.excused, "outside": judged.outside,
-                "fixed_parameters": derived::fixed_json(entry), "left_to_check": left_to_check(entry) }),
-            );
+                "fixed_parameters": derived::fixed_json(entry) });
+            results.push(subject.add_json(result, &runs));
             continue;
         }
-        println!("{}, seed {seed}: {}", entry.heading(), judged.plan);
+        println!("{}, seed {seed}: {}", entry.heading(), subject.describe(&judged.plan));
         let fired: Vec<String> = FaultKind::ALL
             .iter()
             .filter(|kind| judged.outcome.fired.times(**kind) > 0)
@@ -197,16 +193,18 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             .collect();
         println!("fired: {}", if fired.is_empty() { "nothing".into() } else { fired.join(", ") });
         println!("{} events, {} process-rounds replayed, log {:016x}", judged.outcome.events, rounds, judged.outcome.log);
-        judged.outside.iter().for_each(|name| println!("the run violates the assumed `{name}`: only the replay is checked"));
+        let since = if subject.lifetime.is_long_lived() { "from then on " } else { "" };
+        judged.outside.iter().for_each(|name| println!("the run violates the assumed `{name}`: {since}only the replay is checked"));
+        subject.print_requests(&runs);
         if let Some(why) = &judged.excused {
             println!("{} decisions missing but excused: {why}", judged.outcome.undecided.len());
         }
         judged.failures.iter().for_each(|failure| println!("{}: {}", failure.what.name().to_uppercase(), failure.says));
-        print_left_to_check(entry);
-        let said = match one {
-            Verdict::Holds => "an execution of the model",
-            Verdict::Violated => "FAILS",
-            Verdict::Undecided => NO_ROUND,
+        subject.print_left_to_check();
+        let said = match subject.untested(&runs) {
+            Some(why) => format!("UNDECIDED: {why}"),
+            None if judged.failures.is_empty() => "an execution of the model".into(),
+            None => "FAILS".into(),
         };
         println!("{said} ({seconds:.2} s)");
     }
@@ -217,24 +215,14 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
     Ok(verdict)
 }
 
-/// The `#[sometimes]` functions, which a simulation does not evaluate.
-fn left_to_check(entry: &Entry) -> Vec<&str> {
-    entry.machine.algorithm().sometimes().map(|(_, spec)| spec.name.as_str()).collect()
-}
-
-fn print_left_to_check(entry: &Entry) {
-    if !left_to_check(entry).is_empty() {
-        println!("left to check: {}", left_to_check(entry).join(", "));
-    }
-}
-
 fn said(failures: &[Wrong]) -> Vec<String> {
     failures.iter().map(|failure| format!("{}: {}", failure.what.name(), failure.says)).collect()
 }
 
 /// The kinds of fault in columns of the table.
-fn print(entry: &Entry, tally: &Tally, swarm: &Swarm, seconds: f64, threads: usize) {
-    println!("{}", entry.heading());
+fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, threads: usize) {
+    let tally = &runs.tally;
+    println!("{}", subject.entry.heading());
     let mut rows = vec![["fault", "runs with it", "times"].map(String::from).to_vec()];
     for kind in &swarm.allowed {
         let runs = tally.with.get(kind).copied().unwrap_or(0);
@@ -245,39 +233,42 @@ fn print(entry: &Entry, tally: &Tally, swarm: &Swarm, seconds: f64, threads: usi
     }
     let (together, pairs) = tally.pairs_of_kinds(&swarm.allowed);
     let a_core = tally.process_rounds as f64 / seconds.max(0.001) / threads as f64;
+    let is_long_lived = subject.lifetime.is_long_lived();
     println!(
-        "{} runs of {} instances, {} with heavy loss and all processes proposing; {together} of {pairs} pairs of faults occurred together",
+        "{} runs of {}, {} with heavy loss{}; {together} of {pairs} pairs of faults occurred together",
         grouped(tally.runs.into()),
-        swarm.slots,
-        grouped(tally.hostile.into())
+        subject.each_run(swarm.slots),
+        grouped(tally.hostile.into()),
+        if is_long_lived { "" } else { " and all processes proposing" }
     );
     println!("{} process-rounds replayed, {} per second and core", grouped(tally.process_rounds.into()), grouped(a_core as u128));
-    println!(
-        "{} decisions expected of survivors, {} missing but excused; {} runs violated an assumed predicate",
-        grouped(tally.pairs.into()),
-        grouped(tally.excused.into()),
-        grouped(tally.outside.into())
-    );
-    println!(
-        "in {} runs the first instance had as many good phases as the proof requires, and all processes had decided by then",
-        grouped(tally.bounded.into())
-    );
-    print_left_to_check(entry);
+    if !is_long_lived {
+        println!(
+            "{} decisions expected of survivors, {} missing but excused; {} runs violated an assumed predicate",
+            grouped(tally.pairs.into()),
+            grouped(tally.excused.into()),
+            grouped(tally.outside.into())
+        );
+    }
+    subject.print_bound(tally);
+    subject.print_requests(runs);
+    runs.print_assumptions();
+    subject.print_left_to_check();
     let failed: Vec<String> = tally.failed.iter().map(|(what, runs)| format!("{} in {}", what.name(), grouped((*runs).into()))).collect();
-    let failed = match verdict_of(tally.failed_runs > 0, tally.process_rounds) {
-        Verdict::Holds => "no run fails".into(),
-        Verdict::Violated => format!("{} RUNS FAIL: {}", tally.failed_runs, failed.join(", ")),
-        Verdict::Undecided => NO_ROUND.into(),
+    let failed = match subject.untested(runs) {
+        Some(why) => format!("UNDECIDED: {why}"),
+        None if tally.failed_runs == 0 => "no run fails".into(),
+        None => format!("{} RUNS FAIL: {}", tally.failed_runs, failed.join(", ")),
     };
     println!("{failed} ({seconds:.2} s)\n");
 }
 
 /// The first run that fails, as small as it was made.
-fn print_failures(reproduce: &str, tally: &Tally, smallest: &Judged) {
+fn print_failures(reproduce: &str, subject: &Subject<'_>, tally: &Tally, smallest: &Judged) {
     let Some((seed, (plan, failures))) = tally.first.first_key_value() else { return };
-    println!("seed {seed}: {plan}");
+    println!("seed {seed}: {}", subject.describe(plan));
     failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
-    println!("still fails with {}", smallest.plan);
+    println!("still fails with {}", subject.describe(&smallest.plan));
     smallest.failures.iter().take(3).for_each(|failure| println!("  {}: {}", failure.what.name().to_uppercase(), failure.says));
     println!("reproduce: {reproduce}\n");
 }
@@ -302,6 +293,5 @@ fn result(entry: &Entry, tally: &Tally, sizes: &[OfSize], swarm: &Swarm, seconds
         "faults": kinds, "pairs_together": together, "pairs_of_faults": pairs, "decisions": tally.pairs, "excused": tally.excused,
         "outside": tally.outside, "bounded": tally.bounded, "failed_runs": tally.failed_runs, "failed": failed, "first": first,
         "sizes": sizes.iter().map(OfSize::json).collect::<Vec<_>>(), "log": format!("{:016x}", tally.log),
-        "left_to_check": left_to_check(entry),
     })
 }

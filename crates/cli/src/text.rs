@@ -4,7 +4,7 @@
 //! An embedded algorithm is parsed on first use, so that no command waits for algorithms that it does not need.
 
 use crate::Failure;
-use crate::typed::{Campaign, Of, Typed};
+use crate::typed::{Campaign, Fixed, Of, Typed};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
@@ -12,7 +12,7 @@ use heardof_core::trace::{Findings, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
 use heardof_net::{Application, Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
 use heardof_node::InstanceId;
-use heardof_sim::{Judged, Plan, Tally, What};
+use heardof_sim::{Coverage, Judged, Plan, Tally, What};
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
@@ -63,25 +63,25 @@ fn program(algorithm: &Algorithm) -> &'static Program {
 
 type Make = Box<dyn FnOnce() -> &'static Program + Send + Sync>;
 
-/// The program of a text, which is made when it is first needed; and the parameters that are fixed in its simulations.
+/// The program of a text, which is made when it is first needed; and what is fixed in its simulations.
 #[derive(Clone)]
-pub(crate) struct Lazy(Arc<LazyLock<&'static Program, Make>>, Vec<(String, Datum)>);
+pub(crate) struct Lazy(Arc<LazyLock<&'static Program, Make>>, Fixed);
 
 impl Lazy {
     /// That of a text of the program, which has the others `beside` it.
     pub fn of(text: Text, beside: &'static [Text], problems: &'static str) -> Lazy {
-        Lazy(Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))), vec![])
+        Lazy(Arc::new(LazyLock::new(Box::new(move || text.program(beside, problems)))), Fixed::default())
     }
     /// That of an algorithm which was read.
     pub fn read(algorithm: &Algorithm) -> Lazy {
         let program = program(algorithm);
-        Lazy(Arc::new(LazyLock::new(Box::new(move || program))), vec![])
+        Lazy(Arc::new(LazyLock::new(Box::new(move || program))), Fixed::default())
     }
     fn program(&self) -> &'static Program {
         **self.0
     }
     fn run<T>(&self, work: impl FnOnce(&Of<TextProcess>) -> T) -> T {
-        self.program().in_force(|| work(&Of::fixing(&self.1)))
+        self.program().in_force(|| work(&Of::fixing(self.1.clone())))
     }
 }
 
@@ -151,6 +151,9 @@ impl Typed for Lazy {
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
         Lazy::run(self, |of| of.simulate(campaign))
     }
+    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
+        Lazy::run(self, |of| of.simulate_with_coverage(campaign))
+    }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
         Lazy::run(self, |of| of.shrink(plan, what, campaign))
     }
@@ -161,7 +164,10 @@ impl Typed for Lazy {
         Lazy::run(self, |of| of.traces(plan, instance, campaign))
     }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), fixed.to_vec())))
+        Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1 })))
+    }
+    fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Lazy(self.0.clone(), Fixed { rounds, ..self.1.clone() })))
     }
     fn takes_load(&self) -> bool {
         true

@@ -10,7 +10,7 @@ use heardof_net::{
 };
 use heardof_node::InstanceId;
 use heardof_sim::oracle::Oracle;
-use heardof_sim::{Choices, Judged, Plan, Swarm, Tally, What};
+use heardof_sim::{Choices, Coverage, Judged, Plan, Swarm, Tally, What};
 use std::marker::PhantomData;
 
 /// An algorithm with its types erased.
@@ -34,6 +34,10 @@ pub trait Typed: Send + Sync {
     }
     /// Simulates seeds.
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure>;
+    /// Simulates seeds, and measures how much they have tested if it can.
+    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
+        self.simulate(campaign).map(|tally| (tally, None))
+    }
     /// The smallest run found that fails like this one.
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
     /// Simulates one run.
@@ -46,6 +50,10 @@ pub trait Typed: Send + Sync {
     }
     /// The same algorithm, simulated only with these values of its parameters; `None` if it cannot be.
     fn with_parameters(&self, _: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
+        None
+    }
+    /// The same algorithm, simulated for this many rounds if it is long-lived; `None` if it cannot be.
+    fn with_rounds(&self, _: usize) -> Option<Box<dyn Typed>> {
         None
     }
     /// Whether it has [`Typed::load`].
@@ -86,7 +94,7 @@ impl<P: Described> Of<P> {
 
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
     fn choices(&self, campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
-        let choices = Choices::with_parameters(&campaign.swarm.sizes, VALUES, &self.1).heeding_text();
+        let choices = Choices::with_parameters(&campaign.swarm.sizes, VALUES, &self.1.parameters).heeding_text().with_rounds(self.1.rounds);
         let mut swarm = campaign.swarm.clone();
         swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
         if swarm.sizes.is_empty() {
@@ -98,12 +106,26 @@ impl<P: Described> Of<P> {
     }
 }
 
-/// The algorithm `P`, and the parameters that are fixed in its simulations.
-pub struct Of<P>(PhantomData<fn() -> P>, Vec<(String, Datum)>);
+/// The algorithm `P`, and what is fixed in its simulations.
+pub struct Of<P>(PhantomData<fn() -> P>, Fixed);
+
+/// What is the same in all simulated runs.
+#[derive(Clone)]
+pub(crate) struct Fixed {
+    pub(crate) parameters: Vec<(String, Datum)>,
+    /// The length of a long-lived instance.
+    pub(crate) rounds: usize,
+}
+
+impl Default for Fixed {
+    fn default() -> Fixed {
+        Fixed { parameters: vec![], rounds: heardof_sim::campaign::DEFAULT_ROUNDS }
+    }
+}
 
 impl<P> Of<P> {
-    pub(crate) fn fixing(fixed: &[(String, Datum)]) -> Self {
-        Of(PhantomData, fixed.to_vec())
+    pub(crate) fn fixing(fixed: Fixed) -> Self {
+        Of(PhantomData, fixed)
     }
 }
 
@@ -113,7 +135,7 @@ pub type Wrong<P> = Of<P>;
 
 impl<P> Default for Of<P> {
     fn default() -> Self {
-        Of::fixing(&[])
+        Of::fixing(Fixed::default())
     }
 }
 
@@ -150,8 +172,12 @@ impl<P: Described> Typed for Of<P> {
         replayer.typed::<P>().run(traces, fingerprint)
     }
     fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
-        let (swarm, choices) = self.choices(campaign)?;
-        Ok(heardof_sim::campaign(&swarm, &choices, campaign.seeds.clone(), campaign.threads, campaign.going))
+        self.simulate_with_coverage(campaign).map(|(tally, _)| tally)
+    }
+    fn simulate_with_coverage(&self, campaign: &Campaign<'_>) -> Result<(Tally, Option<Coverage>), Failure> {
+        let ((swarm, choices), Campaign { seeds, threads, going, .. }) = (self.choices(campaign)?, campaign);
+        let (tally, coverage) = heardof_sim::campaign_with_coverage(&swarm, &choices, seeds.clone(), *threads, *going);
+        Ok((tally, Some(coverage)))
     }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
         Ok(heardof_sim::shrink(plan, what, &self.choices(campaign)?.1))
@@ -164,7 +190,10 @@ impl<P: Described> Typed for Of<P> {
         Ok(heardof_sim::traces(plan, &self.choices(campaign)?.1, instance))
     }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Of::<P>::fixing(fixed)))
+        Some(Box::new(Of::<P>::fixing(Fixed { parameters: fixed.to_vec(), ..self.1 })))
+    }
+    fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Of::<P>::fixing(Fixed { rounds, ..self.1.clone() })))
     }
 }
 

@@ -1,18 +1,23 @@
 //! Runs and judges many seeds, and shrinks a failing run.
 
 use crate::chance::Chance;
+use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};
 use crate::injected_bug::{Bug, injected};
+use crate::liveness::promises_outputs;
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::run::{Outcome, Task, run_with};
+use crate::requests;
+use crate::run::{Outcome, Setup, Task, run_with};
 use crate::task::is_true;
 use crate::told::first;
+use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::process::{Process, State};
 use heardof_core::program::InForce;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{Bounds, Datum, Map, Pid, Sort, System, Value, ir};
+use heardof_node::LongLived;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -23,7 +28,13 @@ pub struct Choices<P: Specified> {
     pub of_size: Map<usize, Possible<P>>,
     /// What has to hold of the inputs of all processes together.
     initial: Vec<Spec<P>>,
-    pub(crate) passes_on: bool,
+    passes_on: bool,
+    promises_outputs: bool,
+    /// The settings of the nodes, if the algorithm is long-lived.
+    long_lived: Option<LongLived>,
+    rounds: usize,
+    /// By number of processes: what requests are drawn from. Empty if the algorithm reads none.
+    requests: BTreeMap<usize, Vec<P::Request>>,
 }
 
 /// How often inputs are drawn anew that an instance must not begin with.
@@ -31,6 +42,9 @@ const DRAWS: usize = 10_000;
 
 /// The most inputs, and the most parameters, that are listed for one number of processes.
 pub const MAX_CHOICES: u128 = 1 << 21;
+
+/// How many rounds the first instance of a long-lived algorithm runs under faults, unless [`Choices::with_rounds`] gives another number.
+pub const DEFAULT_ROUNDS: usize = 100;
 
 /// Inputs and parameters.
 pub type Possible<P> = (Vec<<P as Process>::Input>, Vec<<P as State>::Parameters>);
@@ -61,13 +75,32 @@ impl<P: Specified> Choices<P> {
                 of_size.insert(n, (inputs, parameters));
             }
         }
-        Choices { of_size, initial, passes_on: true }
+        let text = P::heardof_text();
+        let long_lived = text.as_ref().filter(|text| Lifetime::of(text).is_long_lived()).map(LongLived::of);
+        let requests = match text.as_ref().is_some_and(reads_requests) {
+            true => of_size.keys().iter().map(|n| (*n, requests::pool(*n))).collect(),
+            false => BTreeMap::new(),
+        };
+        Choices {
+            of_size,
+            initial,
+            passes_on: true,
+            promises_outputs: promises_outputs::<P>(text.as_ref()),
+            long_lived,
+            rounds: DEFAULT_ROUNDS,
+            requests,
+        }
     }
     /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are equal, or do not depend on it.
     pub fn heeding_text(self) -> Choices<P> {
         // An algorithm whose IR cannot be read is refused when it is registered.
         let passes_on = P::heardof_text().is_none_or(|algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
         Choices { passes_on, ..self }
+    }
+    /// Runs the first instance of a long-lived algorithm for this many rounds under faults. Its other instances run for a few phases.
+    #[must_use]
+    pub fn with_rounds(self, rounds: usize) -> Choices<P> {
+        Choices { rounds, ..self }
     }
 
     /// What the processes of a run propose.
@@ -84,6 +117,17 @@ impl<P: Specified> Choices<P> {
             drawn.or_else(|| some_inputs(&self.initial, plan.n, inputs, &parameters)).expect("parameters without inputs are left out")
         };
         Task { inputs: (0..plan.slots).map(one).collect(), parameters, told: RefCell::default() }
+    }
+
+    pub(crate) fn setup(&self, plan: &Plan) -> Setup<'_, P> {
+        let requests = self.requests.get(&plan.n).map_or(&[][..], Vec::as_slice);
+        Setup {
+            passes_on: self.passes_on,
+            promises_outputs: self.promises_outputs,
+            long_lived: self.long_lived,
+            rounds: self.rounds,
+            requests,
+        }
     }
 }
 
@@ -134,9 +178,9 @@ pub enum What {
     Property,
     /// A node has raised an alarm.
     Alarm,
-    /// A survivor that has to decide has not.
+    /// A survivor that has to decide has not, a termination property is missed, or the rounds of a long-lived algorithm stop.
     Undecided,
-    /// A process recovered data that it never wrote, or refused an undamaged log.
+    /// A process recovered data that it never wrote, refused an undamaged log, or lost a state that it had reported.
     Recovery,
 }
 
@@ -164,7 +208,8 @@ pub struct Judged {
     pub outcome: Outcome,
     /// What is wrong.
     pub failures: Vec<Failure>,
-    /// The assumptions that the run violated. Properties are not required of an instance that violates an assumed predicate.
+    /// The assumptions that the run violated. Properties are not required of an instance that violates an assumed predicate;
+    /// of a long-lived one they are required until then.
     pub outside: Vec<&'static str>,
     /// Why survivors need not decide, when they have not.
     pub excused: Option<String>,
@@ -172,11 +217,33 @@ pub struct Judged {
 
 /// Runs a plan and judges it.
 pub fn judged<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>) -> Judged {
-    let outcome = run_with(&plan, &choices.task(&plan), choices.passes_on, oracle);
-    judge(plan, outcome)
+    judged_with_coverage(plan, choices, oracle).0
 }
 
-fn judge(plan: Plan, outcome: Outcome) -> Judged {
+fn judged_with_coverage<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>) -> (Judged, Coverage) {
+    let (outcome, coverage) = run_with(&plan, &choices.task(&plan), &choices.setup(&plan), oracle);
+    let goal = match (&choices.long_lived, choices.promises_outputs) {
+        (Some(_), _) => Goal::Serve,
+        (None, true) => Goal::Decide,
+        (None, false) => Goal::Terminate,
+    };
+    let judged = judge(plan, outcome, goal);
+    let violated = judged.outside.iter().map(|name| (*name, 1)).collect();
+    (judged, Coverage { violated, ..coverage })
+}
+
+/// What the processes of a run are expected to do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Goal {
+    /// Set their outputs.
+    Decide,
+    /// Satisfy a termination property that does not require outputs, if there is one.
+    Terminate,
+    /// The same, and keep running rounds.
+    Serve,
+}
+
+fn judge(plan: Plan, outcome: Outcome, goal: Goal) -> Judged {
     let mut outside: Vec<&'static str> = outcome.findings.iter().flat_map(|f| f.outside.iter().map(|(name, _)| *name)).collect();
     outside.extend(outcome.forgot.map(|_| "stable storage"));
     outside.sort_unstable();
@@ -187,10 +254,12 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
             failures.push(Failure { what: What::Replay, says: format!("instance {instance}: {mismatch}") });
         }
         if let Some(Bound::Missed(p)) = bound {
-            let says = format!("instance {instance}: {p} has not decided after as many good phases as the proof requires");
+            let missed = if goal == Goal::Decide { format!("{p} has not decided") } else { "`#[termination]` does not hold".into() };
+            let says = format!("instance {instance}: {missed} after as many good phases as the proof requires");
             failures.push(Failure { what: What::Undecided, says });
         }
-        for (name, round) in broken.iter().filter(|_| outside.is_empty()) {
+        let is_required = |after: usize| outside.iter().all(|(_, violated)| goal == Goal::Serve && after <= *violated);
+        for (name, round) in broken.iter().filter(|(_, after)| is_required(*after)) {
             let says = format!("instance {instance}: `{name}` does not hold after {round} rounds");
             failures.push(Failure { what: What::Property, says });
         }
@@ -206,7 +275,12 @@ fn judge(plan: Plan, outcome: Outcome) -> Judged {
         failures.push(Failure { what: What::Recovery, says: format!("{p}: {what}") });
     }
     let mut excused = None;
-    if !outcome.undecided.is_empty() {
+    if let Some((p, instance)) = outcome.undecided.first().filter(|_| goal == Goal::Serve) {
+        failures.push(Failure {
+            what: What::Undecided,
+            says: format!("instance {instance}: {p} executes no more rounds after all faults ended"),
+        });
+    } else if !outcome.undecided.is_empty() {
         let blocked = |instance: u64| outcome.findings[instance as usize].blocked;
         let open: Vec<_> = outcome.undecided.iter().filter(|(_, instance)| !blocked(*instance)).collect();
         excused = match (&outcome.excuse, open.first()) {
@@ -230,13 +304,14 @@ pub struct Tally {
     pub runs: u64,
     /// Rounds of processes executed again by the oracle.
     pub process_rounds: u64,
-    /// The decisions expected: instances times surviving processes.
+    /// The decisions expected: instances times surviving processes. None of a long-lived algorithm.
     pub pairs: u64,
     /// How many of them are missing but excused.
     pub excused: u64,
     /// Runs outside the assumed predicates.
     pub outside: u64,
     /// Runs whose first instance had as many good phases as the proof requires. All processes had decided by then, or the run fails.
+    /// For a termination property that requires no outputs and has no bound: the runs in whose first instance it held.
     pub bounded: u64,
     /// Runs in which all processes proposed and the loss rate was at least 20%.
     pub hostile: u64,
@@ -260,11 +335,11 @@ pub struct Tally {
 const KEPT: usize = 10;
 
 impl Tally {
-    fn enter(&mut self, judged: Judged) {
+    fn enter(&mut self, judged: Judged, decides: bool) {
         let Judged { plan, outcome, failures, outside, excused } = judged;
         self.runs += 1;
         self.process_rounds += outcome.findings.iter().map(|f| f.process_rounds).sum::<u64>();
-        self.pairs += plan.slots * outcome.alive.iter().filter(|alive| **alive).count() as u64;
+        self.pairs += if decides { plan.slots * outcome.alive.iter().filter(|alive| **alive).count() as u64 } else { 0 };
         self.excused += if excused.is_some() { outcome.undecided.len() as u64 } else { 0 };
         self.outside += u64::from(!outside.is_empty());
         self.bounded += u64::from(outcome.findings.first().is_some_and(|first| first.bound == Some(Bound::Kept)));
@@ -316,11 +391,11 @@ impl Tally {
 }
 
 /// Runs a plan and judges it, whatever the algorithm.
-type Judging<'a> = Box<dyn Fn(Plan) -> Judged + 'a>;
+type Judging<'a> = Box<dyn Fn(Plan) -> (Judged, Coverage) + 'a>;
 
 fn judging<P: Specified>(choices: &Choices<P>) -> Judging<'_> {
     let oracle = Oracle::<P>::default();
-    Box::new(move |plan| judged(plan, choices, &oracle))
+    Box::new(move |plan| judged_with_coverage(plan, choices, &oracle))
 }
 
 /// Runs seeds on several threads; the result does not depend on their number. Before each run, `going` gets the number of runs so far and
@@ -332,36 +407,55 @@ pub fn campaign<P: Specified>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> Tally {
-    campaign_of(swarm, &|| judging(choices), seeds, threads, going)
+    campaign_with_coverage(swarm, choices, seeds, threads, going).0
+}
+
+/// As [`campaign`], and also returns how much the runs have tested.
+pub fn campaign_with_coverage<P: Specified>(
+    swarm: &Swarm,
+    choices: &Choices<P>,
+    seeds: std::ops::Range<u64>,
+    threads: usize,
+    going: &(dyn Fn(u64) -> bool + Sync),
+) -> (Tally, Coverage) {
+    campaign_of(swarm, &|| judging(choices), choices.long_lived.is_none(), seeds, threads, going)
 }
 
 fn campaign_of<'a>(
     swarm: &Swarm,
     judging: &(dyn Fn() -> Judging<'a> + Sync),
+    decides: bool,
     seeds: std::ops::Range<u64>,
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
-) -> Tally {
+) -> (Tally, Coverage) {
     // If the algorithm is interpreted, the worker threads run the one that is in force on this thread.
     let in_force = InForce::here();
     let Ok(tallies) = heardof_parallel::fold(threads, seeds.clone().take_while(|seed| going(seed - seeds.start)), |seeds| {
         in_force.during(|| {
-            let (judged, mut tally) = (judging(), Tally::default());
-            seeds.for_each(|seed| tally.enter(judged(swarm.plan(seed))));
-            Ok::<_, Infallible>(tally)
+            let (judged, mut tally, mut coverage) = (judging(), Tally::default(), Coverage::default());
+            for (run, covered) in seeds.map(|seed| judged(swarm.plan(seed))) {
+                tally.enter(run, decides);
+                coverage.add(&covered);
+            }
+            Ok::<_, Infallible>((tally, coverage))
         })
     });
-    let mut total = Tally::default();
-    tallies.into_iter().for_each(|tally| total.add(tally));
-    total
+    let (mut total, mut coverage) = (Tally::default(), Coverage::default());
+    for (tally, covered) in tallies {
+        total.add(tally);
+        coverage.add(&covered);
+    }
+    (total, coverage)
 }
 
-/// The smallest plan found that still fails in the same way: fewer faults, instances, processes.
+/// The smallest plan found that still fails in the same way: fewer faults, instances, requests, processes.
 pub fn shrink<P: Specified>(plan: &Plan, what: What, choices: &Choices<P>) -> Judged {
-    shrink_of(plan, what, &choices.of_size.keys().iter().copied().collect::<Vec<_>>(), &judging(choices))
+    let (sizes, judged) = (choices.of_size.keys().iter().copied().collect::<Vec<_>>(), judging(choices));
+    shrink_of(plan, what, &sizes, !choices.requests.is_empty(), &|plan| judged(plan).0)
 }
 
-fn shrink_of(plan: &Plan, what: What, sizes: &[usize], judged: &dyn Fn(Plan) -> Judged) -> Judged {
+fn shrink_of(plan: &Plan, what: What, sizes: &[usize], has_requests: bool, judged: &dyn Fn(Plan) -> Judged) -> Judged {
     let fails = |plan: &Plan| {
         let judged = judged(plan.clone());
         judged.failures.iter().any(|f| f.what == what).then_some(judged)
@@ -372,6 +466,9 @@ fn shrink_of(plan: &Plan, what: What, sizes: &[usize], judged: &dyn Fn(Plan) -> 
         let mut smaller: Vec<Plan> = vec![];
         for slots in [1, now.slots / 2, now.slots - 1] {
             smaller.extend((slots > 0 && slots < now.slots).then(|| Plan { slots, ..now.clone() }));
+        }
+        for burst in [1, now.burst / 2, now.burst.saturating_sub(1)] {
+            smaller.extend((has_requests && burst > 0 && burst < now.burst).then(|| Plan { burst, ..now.clone() }));
         }
         smaller.extend(sizes.iter().filter(|n| **n < now.n).map(|n| Plan { n: *n, ..now.clone() }));
         smaller.extend(now.weather.kinds().map(|kind| Plan { weather: now.weather.clone().with(kind, 0), ..now.clone() }));

@@ -7,11 +7,14 @@
 //! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed has some kinds of faults and not others;
 //! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
+//! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart keeps what was reported;
+//! * `requests`: what applications ask of the algorithm;
 //! * `agenda`: the queue of future events;
 //! * `run`: a period with faults, then a fault-free one in which the survivors have to decide if they can;
 //! * `oracle`: every run is executed again in lock-step, and has to be an execution of the model whose properties hold;
 //! * `liveness`: whether the survivors have to decide;
 //! * `campaign`: many seeds, and the smallest run that fails;
+//! * `coverage`: how much the runs have tested;
 //! * `traces`: one instance of a run as traces, for inspection.
 //!
 //! What a run does follows from its [`Plan`] alone: a seed that fails today fails tomorrow.
@@ -20,7 +23,9 @@ mod agenda;
 pub mod campaign;
 mod chance;
 mod clock;
+mod coverage;
 mod disk;
+mod durability;
 pub mod faults;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
@@ -31,13 +36,16 @@ mod machine;
 mod network;
 pub mod oracle;
 pub mod plan;
+mod requests;
 pub mod run;
+mod service;
 mod task;
 mod told;
 mod traces;
 
-pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, judged, shrink};
+pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink};
 pub use chance::Chance;
+pub use coverage::Coverage;
 pub use faults::{FaultKind, FaultPlan};
 pub use plan::{Plan, Swarm};
 pub use traces::traces;

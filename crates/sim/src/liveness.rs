@@ -2,12 +2,13 @@
 
 use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Speaks, SpecKind};
+use heardof_core::ir::lifetime::{self, Lifetime};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::process::Rounds;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::{HeardOf, Pid, Set, Sort, Value};
 
-/// Whether an algorithm runs for ever: it has no output to decide.
+/// Whether an algorithm has no output to decide.
 pub fn endless<P: Specified>() -> bool {
     let Sort::Struct(_, sorts) = P::sort() else { return true };
     let decides = |name: &str| sorts.iter().any(|(field, sort)| *field == name && matches!(sort, Sort::Option(_)));
@@ -19,17 +20,26 @@ pub fn terminates<P: Specified>() -> bool {
     !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
+/// Whether it decides once, and its termination property requires every process to set its outputs.
+/// Without a text, any termination property does.
+pub fn promises_outputs<P: Specified>(text: Option<&Algorithm>) -> bool {
+    text.map_or_else(terminates::<P>, |text| lifetime::promises_outputs(text) && !Lifetime::of(text).is_long_lived())
+}
+
 /// Checks whether the survivors have to decide. They do if some phase in which every process hears exactly the survivors satisfies the
 /// safety and liveness predicates, whatever the coins, and every such phase the `eventually_always` ones. Then the proved bound applies.
 ///
 /// # Errors
 /// Why they need not.
-pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters) -> Result<(), String> {
+pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters, promises_outputs: bool) -> Result<(), String> {
     if endless::<P>() {
         return Err("the algorithm has no output to decide".into());
     }
     if !terminates::<P>() {
         return Err("the algorithm has no termination property".into());
+    }
+    if !promises_outputs {
+        return Err("the termination property does not require every process to set its outputs".into());
     }
     let n = alive.len();
     let survivors: Set<Pid> = Pid::all(n).filter(|p| alive[p.index()]).collect();

@@ -2,14 +2,17 @@
 
 use crate::clock::Clock;
 use crate::disk::{Disk, Found, Written};
+use crate::durability::Durability;
 use crate::faults::Fired;
 use crate::oracle::Recording;
 use crate::plan::Plan;
+use crate::requests::Requests;
 use crate::task::Task;
 use heardof_core::process::Process;
+use heardof_core::trace::Record;
 use heardof_core::{Pid, Set};
 use heardof_node::storage::Entry;
-use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, Node, Output, RecoverError, Steady, Timing};
+use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, Node, Output, RecoverError, Status, Steady, Timing};
 use std::ops::Range;
 
 /// The fingerprint that all nodes of a run have.
@@ -17,16 +20,26 @@ pub const FINGERPRINT: u64 = 0x51;
 
 /// A node with its application, whatever the algorithm.
 pub trait Member: Engine {
+    /// Starts the node, after any recovery.
+    fn start(&mut self, now: u64) {
+        self.handle_start(now);
+    }
+    /// Gives the application an opportunity to make requests.
+    fn request(&mut self, now: u64);
     /// Proposes those of these instances that are not decided here.
     fn propose(&mut self, now: u64, instances: Range<InstanceId>);
     /// For each instance whether it is decided here. A crash forgets it: what is durable is told again.
     fn decided(&self) -> &[bool];
-    /// How many are not.
+    /// How many instances are still to run.
     fn open(&self) -> usize;
     /// See [`Node::recover`].
     fn recover(&mut self, instance: InstanceId, entry: &Entry) -> Result<(), RecoverError>;
     /// It is started anew, and knows nothing.
     fn forget(&mut self, config: Config);
+    /// The digest of a long-lived instance's state, while the application may report its outputs.
+    fn durable_state(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// The application of one process: it joins what others have started, and knows what has been decided.
@@ -40,16 +53,31 @@ pub struct Inputs<'a, P: Process> {
     open: usize,
     /// The instances that have ended without a decision.
     halted: Set<InstanceId>,
+    requests: Requests<'a, P::Request>,
 }
 
-/// Process `k` of a run.
-pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, passes_on: bool, k: usize) -> Box<dyn Member + 'a> {
+/// Process `k` of a run, which draws its requests from `pool`.
+pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, passes_on: bool, pool: &'a [P::Request], k: usize) -> Box<dyn Member + 'a> {
     let node = Node::new(Config { passes_on, ..config(plan, k, 0) }).expect("a plan has processes and a time-out");
-    let open = plan.slots as usize;
-    Box::new(Hosted { node, app: Inputs { me: k, task, passes_on, decided: vec![false; open], open, halted: Set::new() } })
+    let (open, requests) = (plan.slots as usize, Requests::new(plan, k, pool, plan.burst * plan.slots));
+    Box::new(Hosted { node, app: Inputs { me: k, task, passes_on, decided: vec![false; open], open, halted: Set::new(), requests } })
 }
 
 impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
+    fn request(&mut self, _: u64) {
+        let Hosted { node, app } = self;
+        if app.requests.is_empty() {
+            return;
+        }
+        for instance in 0..app.decided.len() as InstanceId {
+            if node.status(instance) == Some(Status::Running)
+                && let Some(request) = app.requests.poll()
+            {
+                // A request that finds the queue full is dropped, as if it had never been made.
+                node.handle_request(instance, request);
+            }
+        }
+    }
     fn propose(&mut self, now: u64, instances: Range<InstanceId>) {
         let Hosted { node, app } = self;
         for instance in instances {
@@ -138,6 +166,12 @@ pub struct Machine<'a> {
     pub armed: u64,
     /// What it recorded, by instance.
     pub recordings: Vec<Recording>,
+    /// What its application has seen, if the algorithm is long-lived.
+    pub durability: Option<Durability>,
+    /// The digest of the state that it has recovered, until the node records the recovery.
+    recovered: Option<u64>,
+    /// Whether its node has ever started.
+    has_started: bool,
 }
 
 /// What came of coming back.
@@ -167,7 +201,30 @@ impl<'a> Machine<'a> {
             busy: 0,
             armed: u64::MAX,
             recordings: vec![Recording::default(); plan.slots as usize],
+            durability: None,
+            recovered: None,
+            has_started: false,
         }
+    }
+
+    /// Starts its node.
+    pub fn start(&mut self, now: u64) {
+        let now = self.time(now);
+        self.member.start(now);
+        self.has_started = true;
+    }
+
+    /// Gives its application an opportunity to make requests.
+    pub fn request(&mut self, now: u64) {
+        if self.has_started {
+            let now = self.time(now);
+            self.member.request(now);
+        }
+    }
+
+    /// Whether it is up, and has an instance to run or is yet to start.
+    pub fn is_running(&self) -> bool {
+        self.life == Life::Up && (!self.has_started || self.member.open() > 0)
     }
 
     /// What the node takes for the time.
@@ -190,11 +247,11 @@ impl<'a> Machine<'a> {
             told = true;
             match output {
                 Output::Record(record) => {
-                    if let heardof_core::trace::Record::Round(round) = &record {
+                    if let Record::Round(round) = &record {
                         log(round.state);
                     }
                     if keeps {
-                        self.recordings[instance as usize].push(record);
+                        self.record(instance, record);
                     }
                 }
                 Output::Persist { round, bytes } => {
@@ -209,7 +266,18 @@ impl<'a> Machine<'a> {
                 _ => {}
             }
         }
+        if let Some(durability) = self.durability.as_mut().filter(|_| keeps) {
+            durability.report(&mut self.recordings[0], || self.member.durable_state());
+        }
         told
+    }
+
+    fn record(&mut self, instance: InstanceId, record: Record) {
+        let (recording, resumes) = (&mut self.recordings[instance as usize], matches!(record, Record::Recovered(_)));
+        recording.push(record);
+        if let Some(durability) = self.durability.as_mut().filter(|_| resumes) {
+            durability.recover(recording, self.recovered.take());
+        }
     }
 
     /// The write under way ends; false: the disk failed, and the process has to stop.
@@ -255,6 +323,7 @@ impl<'a> Machine<'a> {
         for (instance, recording) in self.recordings.iter_mut().enumerate().filter(|_| keeps && !forgot) {
             if !entries.contains_key(&(instance as u64)) {
                 *recording = Recording::default();
+                self.durability.iter_mut().for_each(|durability| durability.recover(recording, None));
             }
         }
         for (instance, entry) in &entries {
@@ -262,11 +331,13 @@ impl<'a> Machine<'a> {
                 return Back::Wrong(error.to_string());
             }
         }
+        self.recovered = self.member.durable_state();
         if forgot { Back::Forgetful } else { Back::Here }
     }
 }
 
-fn config(plan: &Plan, k: usize, crashes: u64) -> Config {
+/// The settings of the node of process `k`, after so many crashes.
+pub fn config(plan: &Plan, k: usize, crashes: u64) -> Config {
     let timing = Timing { round_timeout: plan.timeout, grace: plan.grace, gather: 0 };
     Config {
         timing,

@@ -50,12 +50,17 @@ impl Network {
         Network {
             n,
             random: RandomFaults::of(seed, 0, weather),
-            windows: windows.iter().filter(|w| w.kind.is_of_links()).cloned().collect(),
+            windows: of_links(windows),
             timeout,
             latency: Chance::of(seed, 999),
             under_way: vec![vec![]; if weather.share(FaultKind::Overflow) > 0 { n * n } else { 0 }],
             rest: vec![],
         }
+    }
+
+    /// Replaces the lasting faults of the links.
+    pub fn replace_windows(&mut self, windows: &[Window]) {
+        self.windows = of_links(windows);
     }
 
     /// From now on nothing goes wrong. What is under way still arrives.
@@ -160,6 +165,10 @@ impl Network {
             }
         }
     }
+}
+
+fn of_links(windows: &[Window]) -> Vec<Window> {
+    windows.iter().filter(|window| window.kind.is_of_links()).cloned().collect()
 }
 
 #[cfg(test)]

@@ -12,8 +12,9 @@ mod model;
 
 pub use bound::Bound;
 
+use crate::coverage::Coverage;
 use crate::injected_bug::{Bug, injected};
-use crate::liveness::terminates;
+use crate::liveness::{promises_outputs, terminates};
 use crate::task::is_true;
 use choices::{may_choose, recorded_seed};
 use heardof_core::heard_of::HeardOfData;
@@ -22,9 +23,9 @@ use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::mailbox::Tape;
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds, State};
 use heardof_core::spec::{Spec, Specified};
-use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
+use heardof_core::trace::{Mismatch, NO_DIGEST, Record, RoundRecord, Sending, What};
 use heardof_core::value::digest_bytes;
-use heardof_core::{Context, HeardOf, Mailbox, Outbox, Phase, Pid, System, Value};
+use heardof_core::{Context, Datum, HeardOf, Mailbox, Outbox, Phase, Pid, System, Value};
 use heardof_node::limits::HISTORY_ROUNDS;
 
 /// What one process recorded of one instance.
@@ -63,6 +64,12 @@ impl Recording {
         let unfinished = || self.sending.as_ref().filter(|sending| sending.round == round).and_then(|sending| sending.coin);
         self.rounds.get(round).map_or_else(unfinished, |record| record.coin).unwrap_or(false)
     }
+    /// The request that it was given in a round.
+    fn request<R: Value>(&self, round: usize) -> Option<R> {
+        let unfinished = || self.sending.as_ref().filter(|sending| sending.round == round).and_then(|sending| sending.request.as_ref());
+        let text = self.rounds.get(round).map_or_else(unfinished, |record| record.request.as_ref())?;
+        R::from_datum(&Datum::parse(text, &R::sort()).ok()?)
+    }
 }
 
 /// What the oracle says of one instance.
@@ -83,6 +90,8 @@ pub struct Findings {
     pub bound: Option<Bound>,
 }
 
+type Examined = (Findings, Coverage);
+
 /// The oracle for an algorithm.
 pub struct Oracle<P: Process> {
     pub(crate) properties: Vec<Spec<P>>,
@@ -91,6 +100,9 @@ pub struct Oracle<P: Process> {
     safety: Vec<Spec<P>>,
     /// The predicates of good phases.
     liveness: Vec<Spec<P>>,
+    termination: Vec<Spec<P>>,
+    /// Whether the termination property requires every process to set its outputs.
+    pub(crate) promises_outputs: bool,
     /// How many good phases the proof asks for; 0 if there is no such proof.
     stages: usize,
     /// Whether the algorithm sees to the safety predicates itself: it may wait in every round.
@@ -108,8 +120,7 @@ impl<P: Process> std::fmt::Debug for Oracle<P> {
 impl<P: Specified> Default for Oracle<P> {
     fn default() -> Oracle<P> {
         let of = |wanted: SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
-        let may_block = |k| P::Rounds::visit(k, &mut Default::default(), MayBlock);
-        let (properties, safety, enforces) = (of(SpecKind::Property), of(SpecKind::Safety), (0..P::Rounds::len()).all(may_block));
+        let (properties, safety, enforces) = (of(SpecKind::Property), of(SpecKind::Safety), (0..P::Rounds::len()).all(may_block::<P>));
         let liveness = Spec::of(&|kind| matches!(kind, SpecKind::Liveness { .. }));
         let stages = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Progress { .. }));
         let stage = |most: usize, spec: &Spec<P>| if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };
@@ -119,30 +130,36 @@ impl<P: Specified> Default for Oracle<P> {
         let text = P::heardof_text();
         let of_outputs = text.as_ref().map_or_else(Vec::new, of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
-        Oracle { properties, told, safety, liveness, stages, enforces, chooses: may_choose(text.as_ref()) }
+        let (termination, promises_outputs) = (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));
+        Oracle { properties, told, safety, liveness, termination, promises_outputs, stages, enforces, chooses: may_choose(text.as_ref()) }
     }
 }
 
 impl<P: Specified> Oracle<P> {
     /// Judges the recordings of all processes. `inputs` covers every process, even one that never proposed. `alive` marks the survivors.
     pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
-        let mut found = self.replay(inputs, parameters, recordings, alive, !self.enforces);
+        self.examine(inputs, parameters, recordings, alive).0
+    }
+
+    /// As [`Oracle::judge`], with the coverage of the rounds before the first violated predicate.
+    pub(crate) fn examine(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Examined {
+        let (mut found, mut coverage) = self.replay(inputs, parameters, recordings, alive, !self.enforces);
         if found.broken.is_empty() || injected(Bug::CrashedCompared) {
-            return found;
+            return (found, coverage);
         }
         // What is enforced holds, and need not be looked at in millions of rounds; unless something is wrong, and there may be an excuse.
         if self.enforces {
-            found = self.replay(inputs, parameters, recordings, alive, true);
+            (found, coverage) = self.replay(inputs, parameters, recordings, alive, true);
         }
         let rounds = match &found.mismatch {
             Some(Mismatch { round, what: What::Message(_) | What::State | What::Coin, .. }) => *round,
             _ => recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0),
         };
         found.broken = self.broken_in_model(self.start(inputs, parameters, recordings, &[]).system, recordings, rounds);
-        found
+        (found, coverage)
     }
 
-    fn replay(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool], assumes: bool) -> Findings {
+    fn replay(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool], assumes: bool) -> Examined {
         let mut run = self.start(inputs, parameters, recordings, if assumes { &self.safety } else { &[] });
         run.properties();
         let rounds = recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
@@ -151,12 +168,12 @@ impl<P: Specified> Oracle<P> {
             if let Err(mismatch) = run.round(&mut boxes) {
                 // From here on it is another execution.
                 run.findings.mismatch = Some(mismatch);
-                return run.findings;
+                return (run.findings, run.coverage);
             }
         }
         run.forwarded();
         run.findings.blocked = is_true(|| run.blocked(alive));
-        run.findings
+        (run.findings, run.coverage)
     }
 
     /// The first states. `safety` are the predicates that are looked at.
@@ -189,6 +206,7 @@ impl<P: Specified> Oracle<P> {
             bytes: vec![],
             safety,
             findings: Findings::default(),
+            coverage: Coverage::default(),
         }
     }
 }
@@ -209,6 +227,7 @@ struct Run<'a, P: Process> {
     /// The safety predicates that are looked at.
     safety: &'a [Spec<P>],
     findings: Findings,
+    coverage: Coverage,
 }
 
 impl<P: Specified> Run<'_, P> {
@@ -227,7 +246,11 @@ impl<P: Specified> Run<'_, P> {
         let Run { oracle, system, recordings, parameters, tossed, bytes, .. } = self;
         let tossed = if round == 0 { tossed } else { &[][..] };
         let step = Step { system, recordings, parameters, tossed, bytes, round, chooses: oracle.chooses };
-        self.findings.process_rounds += P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
+        let covered = P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
+        self.findings.process_rounds += covered.judged_rounds;
+        if self.findings.outside.is_empty() {
+            self.coverage.add(&covered);
+        }
         let (_, number, kernel) = self.system.parts_mut();
         *number = round + 1;
         if let [Some(heard), _] = &mut self.heard {
@@ -343,12 +366,19 @@ impl<P: Specified> Run<'_, P> {
 fn context<P: Process>(recordings: &[Recording], parameters: &P::Parameters, round: usize, p: Pid) -> ContextOf<P> {
     let (n, phase) = (recordings.len(), Phase::new(round / P::Rounds::len()));
     let coordinator = P::coordinator(phase, n, parameters);
-    Context::new(p, n, round, phase, coordinator, parameters.clone()).with_coin(recordings[p.index()].coin(round))
+    let recording = &recordings[p.index()];
+    Context::new(p, n, round, phase, coordinator, parameters.clone())
+        .with_coin(recording.coin(round))
+        .with_request(recording.request(round))
 }
 
 type ContextOf<P> = Context<<P as State>::Parameters, <P as State>::Request>;
 
-/// Whether a round may wait without limit.
+/// Whether round `k` of a phase may wait without limit.
+pub(crate) fn may_block<P: Process>(k: usize) -> bool {
+    P::Rounds::visit(k, &mut Default::default(), MayBlock)
+}
+
 struct MayBlock;
 
 impl<P: Process> RoundVisitor<P> for MayBlock {
@@ -383,7 +413,7 @@ impl<P: Process> RoundVisitor<P> for Waits<'_, '_, P> {
     }
 }
 
-/// One round of the processes that recorded it, in place; how many did.
+/// One round of the processes that recorded it, in place; what it covers.
 struct Step<'a, P: Process> {
     system: &'a mut System<P>,
     recordings: &'a [Recording],
@@ -402,6 +432,8 @@ struct Sent<M> {
     digest: Option<u64>,
     /// Whether it looked at its coin for it.
     tossed: bool,
+    /// Whether it read a request for it.
+    has_read: bool,
 }
 
 impl<P: Process> Step<'_, P> {
@@ -434,17 +466,17 @@ impl<P: Process> Step<'_, P> {
             let context = context::<P>(recordings, self.parameters, round, *q);
             let outbox = R::send(&self.system[*q], &context);
             let digest = if let Outbox::Broadcast(message) = &outbox { Some(self.digest(message)) } else { None };
-            sent[q.index()] = Some(Sent { outbox, digest, tossed: context.drew_coin() });
+            sent[q.index()] = Some(Sent { outbox, digest, tossed: context.drew_coin(), has_read: context.consumed_request().is_some() });
         }
         Ok(sent)
     }
 }
 
 impl<P: Process> RoundVisitor<P> for Step<'_, P> {
-    type Output = Result<u64, Mismatch>;
+    type Output = Result<Coverage, Mismatch>;
 
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>) -> Self::Output {
-        let (sent, mut executed) = (self.sent::<R>()?, 0);
+        let (sent, mut covered) = (self.sent::<R>()?, Coverage::default());
         for (p, recording) in Pid::all(self.recordings.len()).zip(self.recordings) {
             let Some(record) = recording.rounds.get(self.round) else { continue };
             mailbox.clear();
@@ -465,25 +497,31 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
             if R::may_block() && R::ready(&self.system[p], mailbox, &context) == Progress::Block {
                 return Err(self.mismatch(p, What::State, "none yet, because `ready` returns `Block`".into(), record.state));
             }
-            if self.chooses {
-                let seed = recorded_seed::<P, R>(&self.system[p], mailbox, &context, record.state);
+            if self.chooses && record.state != NO_DIGEST {
+                // The search copies its context, which would count as reading the request.
+                let scratch = self::context::<P>(self.recordings, self.parameters, self.round, p);
+                let seed = recorded_seed::<P, R>(&self.system[p], mailbox, &scratch, record.state);
                 context = context.with_choices(seed.map(Tape::seeded));
             }
             R::update(&mut self.system.parts_mut().0[p.index()], mailbox, &context);
-            self.bytes.clear();
-            self.system[p].encode(self.bytes);
-            let expected = digest_bytes(self.bytes);
-            if expected != record.state {
-                return Err(self.mismatch(p, What::State, format!("{expected:016x}"), record.state));
+            if record.state != NO_DIGEST {
+                self.bytes.clear();
+                self.system[p].encode(self.bytes);
+                let expected = digest_bytes(self.bytes);
+                if expected != record.state {
+                    return Err(self.mismatch(p, What::State, format!("{expected:016x}"), record.state));
+                }
             }
             let tossed = || context.drew_coin() || self.tossed.contains(&p) || sent[p.index()].as_ref().is_some_and(|sent| sent.tossed);
             if record.coin.is_none() && tossed() {
                 let (expected, found) = ("a coin, because the algorithm reads it".into(), "none".into());
                 return Err(Mismatch { process: p, round: self.round, what: What::Coin, expected, found });
             }
-            executed += 1;
+            let has_read = context.consumed_request().is_some() || sent[p.index()].as_ref().is_some_and(|sent| sent.has_read);
+            covered.judged_rounds += 1;
+            covered.requests_read += u64::from(has_read);
         }
-        Ok(executed)
+        Ok(covered)
     }
 }
 

@@ -11,21 +11,22 @@ pub struct Plan {
     pub seed: u64,
     /// How many processes.
     pub n: usize,
-    /// How many instances.
+    /// How many instances. Those of a [long-lived](heardof_core::ir::lifetime) algorithm run one after the other, each on new nodes.
     pub slots: u64,
-    /// Every process proposes a value of its own for every instance; if not, one process proposes and the others join.
+    /// Every process proposes a value of its own for every instance; if not, one process proposes and the others join. Likewise, every
+    /// process gets requests, or only one.
     pub hostile: bool,
     /// Every process has a disk and recovers from crashes. Otherwise nothing is durable, and a crashed process never restarts.
     pub durable: bool,
     /// The faults and their rates.
     pub weather: FaultPlan,
-    /// How long faults are injected, in nanoseconds of virtual time.
+    /// How long faults are injected, in nanoseconds of virtual time. A long-lived algorithm goes through several such periods.
     pub stormy: u64,
     /// How long a process waits after it sees another process in the next round, in nanoseconds.
     pub grace: u64,
     /// How long a round waits, in nanoseconds.
     pub timeout: u64,
-    /// At most so many instances are proposed at the same moment.
+    /// At most so many instances are proposed at the same moment, and a process gets at most so many requests in a row.
     pub burst: u64,
     /// How long a process lets things come in before it handles them all and sends, in nanoseconds. 1: it handles each by itself.
     pub turn: u64,

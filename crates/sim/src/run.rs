@@ -1,23 +1,27 @@
 //! One run: real nodes, virtual time, one seed.
 //!
 //! First the plan's faults are injected. Then all faults end, except permanent crashes, and each survivor proposes the instances that it
-//! has not heard of. The survivors then have to decide if they can.
+//! has not heard of. The survivors then have to decide if they can. A long-lived algorithm takes the course in `long_lived`.
+
+mod long_lived;
+mod schedule;
 
 pub use crate::task::Task;
 
 use crate::agenda::Agenda;
 use crate::chance::Chance;
+use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired, MS, Window, windows};
-use crate::liveness::{endless, obliged};
+use crate::liveness::{endless, obliged, promises_outputs};
 use crate::machine::{Back, Crash, Life, Machine, Member, member};
 use crate::network::Network;
 use crate::oracle::{Findings, Oracle, Recording};
 use crate::plan::Plan;
 use crate::told;
-use heardof_core::Pid;
 use heardof_core::spec::Specified;
-use heardof_node::{Alarm, InstanceId};
-use std::cell::RefCell;
+use heardof_core::{Pid, Process};
+use heardof_node::{Alarm, InstanceId, LongLived};
+use schedule::starts;
 
 /// How long the survivors have to decide once everything is healed: so many round time-outs. A time-out that has grown takes long to go
 /// back, and a coordinator that has crashed takes a phase.
@@ -26,8 +30,6 @@ const PATIENCE: u64 = 10_000;
 /// How long they have when they need not.
 const SHORT: u64 = 20;
 
-/// What a few rounds take where nothing goes wrong, in nanoseconds.
-const FEW_ROUNDS: u64 = 10 * MS;
 /// A run ends after this many round time-outs without output from any node. A blocked process repeats its request after at most 32
 /// time-outs, or 40 with a slow clock.
 const QUIET: u64 = 200;
@@ -38,7 +40,7 @@ const LONG: u64 = 1000;
 /// The same for each process, where there are many.
 const LONG_FOR_EACH: u64 = 100;
 
-/// A run of an endless algorithm ends after this many node events.
+/// A run of an algorithm without outputs to decide ends after this many node events.
 const ENOUGH: u64 = 100;
 
 /// The limit of node events after the faults end, if no process has to decide. Undecided processes run rounds as fast as they hear each
@@ -61,11 +63,11 @@ pub struct Outcome {
     pub recoveries: Vec<(Pid, String)>,
     /// The first process that restarted without data that its disk had reported as durable. Recording stopped then.
     pub forgot: Option<Pid>,
-    /// For each process, whether it survived.
+    /// For each process, whether it survived; in the first instance, if the algorithm is long-lived.
     pub alive: Vec<bool>,
     /// Why the survivors need not decide, if so.
     pub excuse: Option<String>,
-    /// What survivors have not decided.
+    /// What survivors have not decided. For a long-lived algorithm: the survivors whose rounds stopped although they cannot block.
     pub undecided: Vec<(Pid, InstanceId)>,
     /// How often each fault fired.
     pub fired: Fired,
@@ -85,62 +87,85 @@ enum Event {
     Propose(u64, u64),
     /// A write ends, of a process that had crashed so often when it began.
     Written(u64),
+    /// The application wakes up, and may make a request.
+    WakeUp,
     Crash(Crash),
     Back,
 }
 
-/// Runs a plan.
-pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
-    run_with(plan, task, true, oracle)
+/// How the nodes of a run are set up, besides its plan and task.
+pub(crate) struct Setup<'a, P: Process> {
+    /// See [`heardof_node::Config::passes_on`].
+    pub(crate) passes_on: bool,
+    /// See [`promises_outputs`].
+    pub(crate) promises_outputs: bool,
+    /// The settings of the nodes, if the algorithm is long-lived.
+    pub(crate) long_lived: Option<LongLived>,
+    /// How many rounds the first instance of a long-lived algorithm runs under faults.
+    pub(crate) rounds: usize,
+    /// What requests are drawn from.
+    pub(crate) requests: &'a [P::Request],
 }
 
-/// `passes_on` is that of [`heardof_node::Config`].
-pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, passes_on: bool, oracle: &Oracle<P>) -> Outcome {
-    let members = (0..plan.n).map(|k| member(plan, task, passes_on, k)).collect();
-    let judge = |instance: usize, recordings: &[Recording], alive: &[bool]| {
-        let mut findings = oracle.judge(&task.inputs[instance], &task.parameters, recordings, alive);
+impl<P: Process> Setup<'_, P> {
+    fn without_requests(promises_outputs: bool) -> Self {
+        Setup { passes_on: true, promises_outputs, long_lived: None, rounds: 0, requests: &[] }
+    }
+}
+
+/// Runs a plan with instances that decide once, and without requests. [`judged`](crate::judged) runs any algorithm.
+pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
+    run_with(plan, task, &Setup::without_requests(oracle.promises_outputs), oracle).0
+}
+
+pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, oracle: &Oracle<P>) -> (Outcome, Coverage) {
+    let mut coverage = Coverage::default();
+    let outcome = run_members(plan, task, setup, &mut |instance, recordings, alive| {
+        let (mut findings, covered) = oracle.examine(&task.inputs[instance], &task.parameters, recordings, alive);
+        if findings.outside.is_empty() || setup.long_lived.is_some() {
+            coverage.add(&covered);
+        }
         // One instance of each run: it is executed once more.
         let whole = instance == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
         findings.bound = whole.then(|| oracle.bound(&task.inputs[instance], &task.parameters, recordings));
         findings
-    };
-    let outcome = run_members(plan, members, endless::<P>(), &|alive| obliged::<P>(alive, &task.parameters), &judge);
+    });
     let told = if outcome.forgot.is_none() { told::broken(task, oracle) } else { vec![] };
-    Outcome { told, ..outcome }
+    (Outcome { told, ..outcome }, coverage)
 }
 
-/// Runs a plan. Returns each process's recording of one instance, and whether it survived.
+/// Runs a plan as [`run`] does. Returns each process's recording of one instance, and whether it survived.
 pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
-    recordings_with(plan, task, true, instance)
+    recordings_with(plan, task, &Setup::without_requests(promises_outputs::<P>(P::heardof_text().as_ref())), instance)
 }
 
-pub(crate) fn recordings_with<P: Specified>(plan: &Plan, task: &Task<P>, passes_on: bool, instance: usize) -> (Vec<Recording>, Vec<bool>) {
-    let members = (0..plan.n).map(|k| member(plan, task, passes_on, k)).collect();
-    let kept = RefCell::new(vec![]);
-    let keep = |judged: usize, recordings: &[Recording], _: &[bool]| {
+pub(crate) fn recordings_with<P: Specified>(
+    plan: &Plan,
+    task: &Task<P>,
+    setup: &Setup<'_, P>,
+    instance: usize,
+) -> (Vec<Recording>, Vec<bool>) {
+    let mut kept = Default::default();
+    run_members(plan, task, setup, &mut |judged, recordings, alive| {
         if judged == instance {
-            kept.replace(recordings.to_vec());
+            kept = (recordings.to_vec(), alive.to_vec());
         }
         Findings::default()
-    };
-    let outcome = run_members(plan, members, endless::<P>(), &|alive| obliged::<P>(alive, &task.parameters), &keep);
-    (kept.into_inner(), outcome.alive)
+    });
+    kept
 }
 
 /// What the oracle says of an instance, of these recordings and survivors.
-type Judge<'a> = &'a dyn Fn(usize, &[Recording], &[bool]) -> Findings;
+type Judge<'a> = &'a mut dyn FnMut(usize, &[Recording], &[bool]) -> Findings;
 
-/// The same for any algorithm, which may be `endless`. `obliged` says why these survivors need not decide.
-fn run_members(
-    plan: &Plan,
-    members: Vec<Box<dyn Member + '_>>,
-    endless: bool,
-    obliged: &dyn Fn(&[bool]) -> Result<(), String>,
-    judge: Judge<'_>,
-) -> Outcome {
-    let mut world = World { most_events: if endless { ENOUGH } else { u64::MAX }, ..World::new(plan, members) };
+fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, judge: Judge<'_>) -> Outcome {
+    if let Some(settings) = setup.long_lived {
+        return long_lived::run(plan, task, setup, settings, judge);
+    }
+    let members = (0..plan.n).map(|k| member(plan, task, setup.passes_on, setup.requests, k)).collect();
+    let mut world = World { most_events: if endless::<P>() { ENOUGH } else { u64::MAX }, ..World::new(plan, members) };
     world.storm();
-    world.calm(obliged);
+    world.calm(&|alive| obliged::<P>(alive, &task.parameters, setup.promises_outputs));
     world.judge(judge)
 }
 
@@ -194,83 +219,13 @@ impl<'a> World<'a> {
         world
     }
 
-    /// Everything that will happen whatever the nodes do.
-    fn schedule(&mut self) {
-        let plan = self.plan;
-        for p in 0..plan.n {
-            self.agenda.put(0, p, Event::Start);
-            for at in self.machines[p].clock.jumps() {
-                self.agenda.put(at, p, Event::Jump);
-            }
-            let mut chance = Chance::of(plan.seed, 7000 + p as u64);
-            if chance.permille(plan.weather.share(FaultKind::Crash)) {
-                let (at, frames) = (self.moment(&mut chance, p), how_far(&mut chance));
-                self.agenda.put(at, p, Event::Crash(Crash { frames, back: None }));
-            }
-        }
-        if plan.durable {
-            self.schedule_restarts();
-        }
-        let mut chance = Chance::of(plan.seed, 8000);
-        for (first, end, at) in self.starts.clone() {
-            let one = chance.below(plan.n as u64) as usize;
-            for p in (0..plan.n).filter(|p| plan.hostile || *p == one) {
-                self.agenda.put(at + chance.below(2 * plan.timeout), p, Event::Propose(first, end));
-            }
-        }
-    }
-
-    /// Crashes of which processes come back.
-    fn schedule_restarts(&mut self) {
-        let plan = self.plan;
-        let crash = |world: &mut Self, kind: FaultKind, chance: &mut Chance, p: usize, at: u64, away: u64| {
-            world.outcome.fired.count(kind);
-            let (frames, back) = (how_far(chance), Some(1 + chance.below(away)));
-            world.agenda.put(at, p, Event::Crash(Crash { frames, back }));
-        };
-        for p in 0..plan.n {
-            let mut chance = Chance::of(plan.seed, 7500 + p as u64);
-            while chance.permille(plan.weather.share(FaultKind::Restart)) {
-                let at = self.moment(&mut chance, p);
-                crash(self, FaultKind::Restart, &mut chance, p, at, 10 * plan.timeout);
-            }
-        }
-        let mut chance = Chance::of(plan.seed, 7900);
-        if chance.permille(plan.weather.share(FaultKind::Blackout)) {
-            let at = self.moment(&mut chance, 0);
-            (0..plan.n).for_each(|p| crash(self, FaultKind::Blackout, &mut chance, p, at, 4 * plan.timeout));
-        }
-        let storms: Vec<Window> = self.windows.iter().filter(|w| w.kind == FaultKind::RestartStorm).cloned().collect();
-        for storm in storms {
-            let mut at = storm.from;
-            while at < storm.until {
-                crash(self, FaultKind::RestartStorm, &mut chance, storm.pair[0], at, plan.timeout);
-                at += chance.between(plan.timeout, 4 * plan.timeout);
-            }
-        }
-    }
-
-    /// When a process crashes: at any time, or while something else is wrong with it, or while an instance has just begun. Trouble seldom
-    /// comes alone, and the crash of a process that has nothing to do shows nothing.
-    fn moment(&self, chance: &mut Chance, p: usize) -> u64 {
-        let wrong: Vec<&Window> = self.windows.iter().filter(|w| w.pair[0] == p).collect();
-        match chance.below(3) {
-            0 if !wrong.is_empty() => {
-                let window = chance.of_these(&wrong);
-                chance.between(window.from, window.until)
-            }
-            1 if !self.starts.is_empty() => (chance.of_these(&self.starts).2 + chance.below(FEW_ROUNDS)).min(self.plan.stormy - 1),
-            _ => chance.below(self.plan.stormy),
-        }
-    }
-
     fn storm(&mut self) {
         let most = LONG.max(LONG_FOR_EACH * self.plan.n as u64);
         self.until(self.plan.stormy, &|world| world.outcome.events > most);
     }
 
     /// Ends all faults. Each process proposes the instances that it has not heard of, as a log that waits for them would.
-    fn calm(&mut self, obliged: &dyn Fn(&[bool]) -> Result<(), String>) {
+    fn heal(&mut self) {
         // A paused process resumes only at the planned end of its pause, so silence before then does not count.
         self.news = self.windows.drain(..).map(|window| window.until).fold(self.now, u64::max);
         self.network.heal();
@@ -282,6 +237,11 @@ impl<'a> World<'a> {
             self.agenda.put(self.now, p, Event::Propose(0, self.plan.slots));
         }
         self.healed = true;
+    }
+
+    /// Runs without faults until the survivors have decided. `obliged` says why they need not.
+    fn calm(&mut self, obliged: &dyn Fn(&[bool]) -> Result<(), String>) {
+        self.heal();
         let forgotten = (self.plan.remembers < self.plan.slots).then(|| "the processes forget finished instances in this run".into());
         self.outcome.excuse = obliged(&self.alive()).err().or(forgotten);
         let patience = if self.outcome.excuse.is_none() { PATIENCE } else { SHORT };
@@ -359,7 +319,7 @@ impl<'a> World<'a> {
         let now = machine.time(self.now);
         let what = match event {
             Event::Start => {
-                machine.member.handle_start(now);
+                machine.start(self.now);
                 1
             }
             Event::Frame(from, bytes) => {
@@ -389,6 +349,7 @@ impl<'a> World<'a> {
                 }
                 5
             }
+            Event::WakeUp => 8,
             Event::Crash(_) | Event::Back => unreachable!("these are no events of a node"),
         };
         self.log(what);
@@ -420,9 +381,7 @@ impl<'a> World<'a> {
                 return self.outcome.recoveries.push((Pid::new(p), what));
             }
         }
-        let machine = &mut self.machines[p];
-        let now = machine.time(self.now);
-        machine.member.handle_start(now);
+        self.machines[p].start(self.now);
         self.drain(p);
     }
 
@@ -456,6 +415,7 @@ impl<'a> World<'a> {
         if let Some(Crash { frames: None, back: back @ Some(_) }) = crash {
             return self.crash(p, back);
         }
+        self.machines[p].request(self.now);
         let (mut digest, keeps) = (self.outcome.log, self.outcome.forgot.is_none());
         let alarms = &mut self.outcome.alarms;
         let alarm = |instance, alarm| alarms.push((Pid::new(p), instance, alarm));
@@ -523,6 +483,8 @@ impl<'a> World<'a> {
         for (p, machine) in self.machines.iter().enumerate() {
             let open = machine.member.decided().iter().enumerate().filter(|(_, decided)| machine.life != Life::Gone && !**decided);
             self.outcome.undecided.extend(open.map(|(instance, _)| (Pid::new(p), instance as u64)));
+            let violation = machine.durability.as_ref().and_then(|durability| durability.violation);
+            self.outcome.recoveries.extend(violation.map(|violation| (Pid::new(p), violation.to_string())));
         }
         self.outcome
     }
@@ -539,22 +501,6 @@ fn is_expected(event: &Event, machine: &Machine<'_>, now: u64, healed: bool) -> 
         (Life::Up, _) | (Life::Down, Event::Back) => true,
         (Life::Down, event) => healed && matches!(event, Event::Propose(..)),
     }
-}
-
-/// Which instances begin together, and when.
-fn starts(plan: &Plan) -> Vec<(u64, u64, u64)> {
-    let (mut chance, mut first, mut starts) = (Chance::of(plan.seed, 8001), 0, vec![]);
-    while first < plan.slots {
-        let end = (first + chance.between(1, plan.burst + 1)).min(plan.slots);
-        starts.push((first, end, chance.below(plan.stormy)));
-        first = end;
-    }
-    starts
-}
-
-/// How far a process gets in the event in which it crashes.
-fn how_far(chance: &mut Chance) -> Option<u64> {
-    if chance.permille(300) { None } else { Some(chance.below(4)) }
 }
 
 /// A digest with one thing more.

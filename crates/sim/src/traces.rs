@@ -11,8 +11,8 @@ use heardof_core::trace::{Header, Trace};
 
 /// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is not recorded.
 pub fn traces<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>) {
-    let task = choices.task(plan);
-    let (recorded, alive) = recordings_with(plan, &task, choices.passes_on, instance);
+    let (task, setup) = (choices.task(plan), choices.setup(plan));
+    let (recorded, alive) = recordings_with(plan, &task, &setup, instance);
     let inputs = &task.inputs[instance];
     let headers = Pid::all(plan.n).map(|p| Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()]));
     (headers.zip(recorded).map(|(header, recording)| trace(header, recording)).collect(), alive)

@@ -10,6 +10,7 @@ mod in_step;
 mod kernel;
 #[path = "../../../testdata/soundness/l1_halted_leaves_too_few.rs"]
 mod l1_halted_leaves_too_few;
+mod large;
 #[path = "../../../testdata/soundness/may_stay_silent.rs"]
 mod may_stay_silent;
 #[path = "../../../testdata/soundness/no_inputs.rs"]

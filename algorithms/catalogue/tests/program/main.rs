@@ -11,5 +11,6 @@ mod mutants_proved;
 mod prover_verdicts;
 mod restarts;
 mod simulated;
+mod simulated_services;
 mod table;
 mod verdicts;

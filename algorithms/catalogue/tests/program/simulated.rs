@@ -3,6 +3,7 @@
 use heardof_catalogue::registry;
 use heardof_cli::typed::Campaign;
 use heardof_core::ir;
+use heardof_core::ir::lifetime::{Lifetime, promises_outputs};
 use heardof_sim::{FaultKind, Swarm, Tally, What};
 use std::process::Command;
 
@@ -21,7 +22,8 @@ fn with(name: &str, swarm: Swarm, seeds: u64, threads: usize) -> Tally {
 fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
     let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
-        let tally = simulated(&entry.name, 100, 2);
+        let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
+        let tally = with(&entry.name, Swarm { slots: if is_long_lived { 2 } else { 20 }, ..Swarm::default() }, 100, 2);
         let failures: Vec<_> = tally.first.values().map(|(plan, failures)| (plan.seed, failures)).collect();
         assert_eq!((tally.runs, tally.failed_runs), (100, 0), "{}: {failures:?}", entry.name);
         assert!(tally.process_rounds > 100 * 40, "{}: {} process-rounds", entry.name, tally.process_rounds);
@@ -29,7 +31,14 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
         silent.retain(|kind| tally.fired.times(*kind) == 0);
         // At least half of what survives decides, if it is to decide at all: a simulation in which nothing happens finds nothing.
         let terminates = entry.machine.algorithm().specs.iter().any(|spec| spec.kind == ir::SpecKind::Termination);
-        assert!(!terminates || tally.excused * 2 < tally.pairs, "{}: {} of {} need not decide", entry.name, tally.excused, tally.pairs);
+        assert!(!terminates || is_long_lived || promises_outputs(entry.machine.algorithm()), "{}", entry.name);
+        assert!(
+            !terminates || is_long_lived || tally.excused * 2 < tally.pairs,
+            "{}: {} of {} need not decide",
+            entry.name,
+            tally.excused,
+            tally.pairs
+        );
     }
     assert_eq!(silent, [], "these never fired");
 }
@@ -62,6 +71,15 @@ fn wrong_algorithms_are_caught() {
         let found = tally.failed.get(&What::Property).copied().unwrap_or(0);
         assert!(found >= least, "{name}: found in {found} of 1000 runs");
         assert_eq!(tally.failed.get(&What::Replay), None, "{name}: {:?}", tally.first);
+    }
+}
+
+/// Each needs requests or many rounds.
+#[test]
+fn wrong_long_lived_algorithms_are_caught() {
+    for name in ["abd_no_write_back", "raft_stale_candidate", "multi_paxos_any_vote"] {
+        let tally = with(name, Swarm { sizes: vec![3], slots: 5, ..Swarm::default() }, 20, 2);
+        assert_eq!(tally.failed.into_keys().collect::<Vec<_>>(), [What::Property], "{name}");
     }
 }
 

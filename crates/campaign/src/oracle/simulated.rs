@@ -12,6 +12,8 @@ use heardof_sim::{Choices, Failure, Swarm, What, judged};
 const RUNS: u64 = 12;
 /// Instances in each run.
 const INSTANCES: u64 = 2;
+/// Rounds of a long-lived text.
+const ROUNDS: usize = 12;
 
 /// Simulates a text whose invariants and definedness are proved, and of whose properties those that `is_proved` accepts.
 pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findings: &mut Findings) {
@@ -42,7 +44,7 @@ pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findin
 
 fn run(synchronous: bool, findings: &mut Findings) {
     let mut swarm = Swarm { sizes: vec![1, 2, 3, 3, 3, 4], slots: INSTANCES, synchronous, ..Swarm::default() };
-    let choices = Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text();
+    let choices = Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text().with_rounds(ROUNDS);
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
     if swarm.sizes.is_empty() {
         return;

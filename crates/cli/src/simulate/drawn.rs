@@ -1,15 +1,15 @@
 //! What `simulate` puts on a page: the run that fails, or what a round costs.
 
+use super::subject::{Runs, Subject};
 use crate::Failure;
 use crate::args::Pictures;
 use crate::check::cpu_seconds;
 use crate::page::plot::{Axis, Plot, Series};
 use crate::page::story::{Mark, Story};
 use crate::page::{Page, tell};
-use crate::registry::Entry;
 use crate::show::{grouped, now, program};
 use crate::typed::Campaign;
-use heardof_sim::{Judged, Swarm, Tally};
+use heardof_sim::{Judged, Swarm};
 
 /// The page as far as it is written, if one is wanted.
 pub struct Album<'a> {
@@ -30,9 +30,9 @@ impl<'a> Album<'a> {
     /// Adds a campaign: the first run that fails, as small as it was made, or else what a round costs.
     pub fn add(
         &mut self,
-        entry: &Entry,
+        subject: &Subject<'_>,
         campaign: &Campaign<'_>,
-        tally: &Tally,
+        runs: &Runs,
         smallest: Option<&Judged>,
         reproduce: Reproduce<'_>,
     ) -> Result<(), Failure> {
@@ -40,20 +40,31 @@ impl<'a> Album<'a> {
             return Ok(());
         }
         match smallest {
-            Some(smallest) => self.page.story(story(entry, smallest, campaign, reproduce)?),
+            Some(smallest) => self.page.story(story(subject, smallest, campaign, reproduce)?),
             None => {
-                self.page.verdict(&entry.name, "No run fails", true, &format!("{} runs", grouped(tally.runs.into())));
-                self.costs.push(cost(entry, campaign));
+                let count = format!("{} runs", grouped(runs.tally.runs.into()));
+                match subject.untested(runs) {
+                    Some(why) => self.page.verdict(&subject.entry.name, "Undecided", false, &format!("{count}: {why}")),
+                    None => self.page.verdict(&subject.entry.name, "No run fails", true, &count),
+                }
+                self.costs.push(cost(subject, campaign));
             }
         }
         Ok(())
     }
 
     /// Adds one run; if it fails, as small as it can be made.
-    pub fn one(&mut self, entry: &Entry, campaign: &Campaign<'_>, judged: &Judged, reproduce: Reproduce<'_>) -> Result<(), Failure> {
+    pub fn one(
+        &mut self,
+        subject: &Subject<'_>,
+        campaign: &Campaign<'_>,
+        judged: &Judged,
+        reproduce: Reproduce<'_>,
+    ) -> Result<(), Failure> {
         if self.wanted.any() {
-            let smallest = judged.failures.first().map(|failure| entry.typed.shrink(&judged.plan, failure.what, campaign)).transpose()?;
-            self.page.story(story(entry, smallest.as_ref().unwrap_or(judged), campaign, reproduce)?);
+            let smallest =
+                judged.failures.first().map(|failure| subject.typed().shrink(&judged.plan, failure.what, campaign)).transpose()?;
+            self.page.story(story(subject, smallest.as_ref().unwrap_or(judged), campaign, reproduce)?);
         }
         Ok(())
     }
@@ -78,11 +89,11 @@ fn telling(judged: &Judged) -> usize {
 }
 
 /// A run as a page tells it.
-fn story(entry: &Entry, judged: &Judged, campaign: &Campaign<'_>, reproduce: Reproduce<'_>) -> Result<Story, Failure> {
+fn story(subject: &Subject<'_>, judged: &Judged, campaign: &Campaign<'_>, reproduce: Reproduce<'_>) -> Result<Story, Failure> {
     let instance = telling(judged);
-    let (traces, alive) = entry.typed.traces(&judged.plan, instance, campaign)?;
-    let undrawn = |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", entry.name));
-    let mut run = tell::traces(&*entry.machine, &traces, &|p| alive[p]).map_err(undrawn)?;
+    let (traces, alive) = subject.typed().traces(&judged.plan, instance, campaign)?;
+    let undrawn = |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", subject.entry.name));
+    let mut run = tell::traces(&*subject.entry.machine, &traces, &|p| alive[p]).map_err(undrawn)?;
     if let Some(findings) = judged.outcome.findings.get(instance) {
         let broken = findings.broken.iter().map(|(name, after)| Mark { after: *after, process: None, says: format!("✗ {name}") });
         run.marks.extend(broken);
@@ -99,9 +110,9 @@ fn story(entry: &Entry, judged: &Judged, campaign: &Campaign<'_>, reproduce: Rep
     let verdict = said.next().unwrap_or_else(|| "An execution of the model".into());
     let outside = judged.outside.iter().map(|name| format!("The run violates the assumed `{name}`."));
     let excused = judged.excused.iter().map(|why| format!("Missing decisions are excused: {why}."));
-    let plan = std::iter::once(format!("Simulated with {}.", judged.plan));
+    let plan = std::iter::once(format!("Simulated with {}.", subject.describe(&judged.plan)));
     Ok(Story {
-        of: format!("{}, seed {}, instance {instance}", entry.name, judged.plan.seed),
+        of: format!("{}, seed {}, instance {instance}", subject.entry.name, judged.plan.seed),
         verdict,
         holds: judged.failures.is_empty(),
         remarks: plan.chain(said.take(3)).chain(outside).chain(excused).collect(),
@@ -117,7 +128,7 @@ const MEASURED: f64 = 0.25;
 const MANY: usize = 9;
 
 /// What a round of a process costs with more and more processes, in microseconds: node, simulated network and replay.
-fn cost(entry: &Entry, campaign: &Campaign<'_>) -> Series {
+fn cost(subject: &Subject<'_>, campaign: &Campaign<'_>) -> Series {
     let (mut sizes, mut last, mut points) = (campaign.swarm.sizes.clone(), 0, vec![]);
     sizes.sort_unstable();
     sizes.dedup();
@@ -131,11 +142,11 @@ fn cost(entry: &Entry, campaign: &Campaign<'_>) -> Series {
         let going = |_| begun.elapsed().as_secs_f64() < MEASURED;
         let swarm = Swarm { sizes: vec![n], ..campaign.swarm.clone() };
         // Not every algorithm has parameters for every number of processes.
-        let Ok(tally) = entry.typed.simulate(&Campaign { swarm, seeds: 0..u64::MAX, threads: 1, going: &going }) else { continue };
+        let Ok(tally) = subject.typed().simulate(&Campaign { swarm, seeds: 0..u64::MAX, threads: 1, going: &going }) else { continue };
         let seconds = cpu_seconds().zip(cpu).map_or_else(|| begun.elapsed().as_secs_f64(), |(now, then)| now - then);
         points.push((n as f64, 1e6 * seconds / tally.process_rounds.max(1) as f64));
     }
-    Series { name: entry.name.clone(), points }
+    Series { name: subject.entry.name.clone(), points }
 }
 
 /// The costs of several algorithms as curves.

@@ -1,9 +1,9 @@
 //! Results for each number of processes: whether all processes decide, and how the cost of a round grows.
 
+use super::subject::{Runs, Subject};
 use crate::Failure;
 use crate::args::Sizes;
 use crate::check::cpu_seconds;
-use crate::registry::Entry;
 use crate::show::{grouped, now, table};
 use crate::typed::Campaign;
 use heardof_sim::{Swarm, Tally};
@@ -31,15 +31,15 @@ impl OfSize {
 }
 
 /// Runs all seeds with each part of the list by itself; the sum of all, and the parts.
-pub fn each(entry: &Entry, campaign: &Campaign<'_>, sizes: &Sizes) -> Result<(Tally, Vec<OfSize>), Failure> {
-    let (mut total, mut parts) = (Tally::default(), vec![]);
+pub fn each(subject: &Subject<'_>, campaign: &Campaign<'_>, sizes: &Sizes) -> Result<(Runs, Vec<OfSize>), Failure> {
+    let (mut total, mut parts) = (Runs::default(), vec![]);
     for (part, text) in sizes.parts.iter().zip(sizes.text.split(',')) {
         let (begun, cpu) = (now(), cpu_seconds());
         let swarm = Swarm { sizes: part.clone().collect(), ..campaign.swarm.clone() };
-        let tally = entry.typed.simulate(&Campaign { swarm, seeds: campaign.seeds.clone(), ..*campaign })?;
+        let runs = subject.simulate(&Campaign { swarm, seeds: campaign.seeds.clone(), ..*campaign })?;
         let seconds = cpu_seconds().zip(cpu).map_or_else(|| begun.elapsed().as_secs_f64(), |(now, then)| now - then);
-        total.add(tally.clone());
-        parts.push(OfSize { processes: text.to_string(), tally, seconds });
+        total.add(&runs);
+        parts.push(OfSize { processes: text.to_string(), tally: runs.tally, seconds });
     }
     Ok((total, parts))
 }

@@ -1,23 +1,24 @@
-//! Checks the proved bound on the number of good phases until all processes have decided.
+//! Checks the proved bound on the number of good phases until the termination property holds.
 //!
 //! The proof counts phases whose heard-of sets satisfy the liveness predicates, and allows any phases between them. A run records its
 //! heard-of sets, so its good phases can be counted under any faults. A process that has completed as many as the proof requires must have
-//! decided. The count starts again after a phase that violates an `eventually_always` predicate.
+//! decided. The count starts again after a phase that violates an `eventually_always` predicate. If the termination property does not
+//! require outputs, the property itself is evaluated.
 
-use super::{Oracle, Recording, Run, context};
+use super::{Oracle, Recording, Run, context, is_true};
 use heardof_core::ir::EVENTUALLY_ALWAYS;
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::spec::Specified;
-use heardof_core::{Mailbox, Pid};
+use heardof_core::{Mailbox, Pid, Set};
 
 /// The result of checking the bound in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bound {
     /// There were fewer good phases.
     Open,
-    /// Every process that took part in all of them has decided.
+    /// Every process that took part in all of them has decided, or the termination property holds.
     Kept,
-    /// This process has not.
+    /// This process has not. If the termination property is not about outputs, it is the first process.
     Missed(Pid),
 }
 
@@ -26,7 +27,8 @@ impl<P: Specified> Oracle<P> {
     /// or never joined gets the heard-of set of another process, and no process hears it.
     pub fn bound(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording]) -> Bound {
         if self.stages == 0 {
-            return Bound::Open;
+            let is_reached = !self.promises_outputs && !self.termination.is_empty() && self.terminates_in(inputs, parameters, recordings);
+            return if is_reached { Bound::Kept } else { Bound::Open };
         }
         let mut run = self.start(inputs, parameters, recordings, &[]);
         let (names, mut boxes, mut reached) = (P::Rounds::names(), Default::default(), 0);
@@ -48,11 +50,32 @@ impl<P: Specified> Oracle<P> {
             reached = if keeps_stage { reached + usize::from(good) } else { 0 };
             if good && reached == self.stages {
                 let there = |p: &Pid| recordings[p.index()].rounds.len() >= (phase + 1) * P::Rounds::len();
+                if !self.promises_outputs {
+                    return self.termination_bound(&run, Pid::all(inputs.len()).filter(|p| !there(p)).collect());
+                }
                 let late = Pid::all(inputs.len()).filter(there).find(|p| !run.system[*p].settled());
                 return late.map_or(Bound::Kept, Bound::Missed);
             }
         }
         Bound::Open
+    }
+
+    /// Whether the termination property holds after some recorded round. Without a bound, a run cannot show more than that.
+    fn terminates_in(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording]) -> bool {
+        let (mut run, mut boxes) = (self.start(inputs, parameters, recordings, &[]), Default::default());
+        let complete = recordings.iter().map(|recording| recording.rounds.len()).min().unwrap_or(0);
+        (0..complete).any(|_| run.round(&mut boxes).is_ok() && self.termination_bound(&run, Set::new()) == Bound::Kept)
+    }
+
+    /// Evaluates the termination property on the processes that are not `absent`.
+    fn termination_bound(&self, run: &Run<'_, P>, absent: Set<Pid>) -> Bound {
+        let (is_complete, present) = (absent.is_empty(), run.system.without(absent));
+        match self.termination.iter().all(|claim| is_true(|| claim.run.of_state(None, &present).unwrap_or(true))) {
+            true => Bound::Kept,
+            false if is_complete => Bound::Missed(Pid::new(0)),
+            // In the model an absent process runs on, and may be the one that satisfies the property.
+            false => Bound::Open,
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use heardof_core::heard_of::HeardOfData;
 use heardof_core::lockstep::{Choice, step_seeded};
 use heardof_core::process::{Faults, Process};
 use heardof_core::spec::{Spec, Specified};
+use heardof_core::trace::NO_DIGEST;
 use heardof_core::value::digest;
 use heardof_core::{HeardOf, Pid, Set, System, Value};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -48,7 +49,7 @@ impl<P: Specified> Oracle<P> {
     fn complete(&self, system: &System<P>, choice: &Choice<P>, recordings: &[Recording]) -> Option<System<P>> {
         let next = |choice: &Choice<P>, seeds: &[u8]| catch_unwind(AssertUnwindSafe(|| step_seeded(system, choice, seeds))).ok();
         let seed = |p: Pid| {
-            let record = recordings[p.index()].rounds.get(system.round()).filter(|_| self.chooses)?;
+            let record = recordings[p.index()].rounds.get(system.round()).filter(|record| self.chooses && record.state != NO_DIGEST)?;
             let alone = choice.clone().with_acting(Set::of([p]));
             (0..=u8::MAX).find(|seed| next(&alone, &vec![*seed; system.n()]).is_some_and(|after| digest(&after[p]) == record.state))
         };
@@ -93,7 +94,9 @@ fn recorded<P: Process>(system: &System<P>, recordings: &[Recording]) -> Choice<
     let heard = |recording: &Recording| {
         recording.rounds.get(round).map_or_else(Set::new, |record| record.heard.iter().map(|(q, _)| *q).collect::<Set<Pid>>())
     };
-    Choice::new(recordings.iter().map(heard).collect()).with_coins(recordings.iter().map(|recording| recording.coin(round)).collect())
+    Choice::new(recordings.iter().map(heard).collect())
+        .with_coins(recordings.iter().map(|recording| recording.coin(round)).collect())
+        .with_requests(recordings.iter().map(|recording| recording.request(round)).collect())
 }
 
 fn heard_of<P: Process>(system: &System<P>, choice: &Choice<P>) -> HeardOf<P> {

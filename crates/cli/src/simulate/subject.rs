@@ -1,0 +1,190 @@
+//! What `simulate` needs to know of an algorithm: how its runs are described, and whether they have tested anything.
+//!
+//! Example: if Raft never reads a request, its log stays empty. No run fails then, but the verdict is `UNDECIDED`.
+
+use crate::registry::Entry;
+use crate::show::grouped;
+use crate::typed::{Campaign, Typed};
+use crate::{Failure, Verdict};
+use heardof_core::ir::SpecKind;
+use heardof_core::ir::lifetime::{Lifetime, promises_outputs, reads_requests};
+use heardof_sim::campaign::DEFAULT_ROUNDS;
+use heardof_sim::{Coverage, Plan, Tally};
+use serde_json::{Value, json};
+use std::fmt;
+
+/// An algorithm under simulation.
+pub struct Subject<'a> {
+    pub entry: &'a Entry,
+    pub lifetime: Lifetime,
+    /// The length of its first instance, if it is long-lived.
+    rounds: usize,
+    /// The algorithm with the length that `--rounds` gives.
+    with_rounds: Option<Box<dyn Typed>>,
+    reads_requests: bool,
+    has_properties: bool,
+    has_termination: bool,
+    /// Whether the survivors have to decide.
+    promises_outputs: bool,
+    /// Whether `#[progress]` bounds the good phases until termination.
+    has_bound: bool,
+    /// The claims that a simulation cannot refute: `#[sometimes]` functions, and a termination property that has no bound.
+    left_to_check: Vec<String>,
+}
+
+/// What some runs have found, and how much they have tested.
+#[derive(Clone, Default)]
+pub struct Runs {
+    pub tally: Tally,
+    /// `None` if the algorithm's implementation of `Typed` does not measure it.
+    pub coverage: Option<Coverage>,
+}
+
+impl Runs {
+    pub fn add(&mut self, other: &Runs) {
+        self.tally.add(other.tally.clone());
+        if let Some(coverage) = &other.coverage {
+            self.coverage.get_or_insert_default().add(coverage);
+        }
+    }
+
+    /// Prints the assumptions that runs violated.
+    pub fn print_assumptions(&self) {
+        let Some(coverage) = self.coverage.as_ref().filter(|coverage| !coverage.violated.is_empty()) else { return };
+        let each: Vec<String> =
+            coverage.violated.iter().map(|(name, runs)| format!("`{name}` in {} runs", grouped((*runs).into()))).collect();
+        println!("assumptions violated: {}; {} process-rounds were within them", each.join(", "), grouped(coverage.judged_rounds.into()));
+    }
+}
+
+/// Why runs without a failure are no evidence.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Untested {
+    NoRound,
+    NoClaim,
+    /// Every run violated one of these assumptions before any property was required.
+    Discarded(Vec<&'static str>),
+    NoRequest,
+}
+
+impl fmt::Display for Untested {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Untested::NoRound => f.write_str("no process completed a round, so nothing was tested"),
+            Untested::NoClaim => {
+                f.write_str("there is no `#[property]`, and no run reached a `#[termination]`, so only the replay was tested")
+            }
+            Untested::Discarded(names) => {
+                write!(f, "the simulated network never gave the assumed `{}`, so only the replay was tested", names.join("`, `"))
+            }
+            Untested::NoRequest => f.write_str("the algorithm never read a request, so its handling of requests was not tested"),
+        }
+    }
+}
+
+impl<'a> Subject<'a> {
+    pub fn new(entry: &'a Entry, rounds: Option<u32>) -> Result<Subject<'a>, Failure> {
+        let rounds = rounds.map(|rounds| rounds as usize);
+        let refused = || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
+        let with_rounds = rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
+        let a = entry.machine.algorithm();
+        let (lifetime, has) = (Lifetime::of(a), |wanted: &dyn Fn(&SpecKind) -> bool| a.specs.iter().any(|spec| wanted(&spec.kind)));
+        let promises_outputs = !lifetime.is_long_lived() && promises_outputs(a);
+        let has_bound = has(&|kind| matches!(kind, SpecKind::Progress { .. })) && has(&|kind| *kind == SpecKind::Termination);
+        let unjudged = a.specs.iter().filter(|spec| spec.kind == SpecKind::Termination && !promises_outputs && !has_bound);
+        Ok(Subject {
+            entry,
+            lifetime,
+            rounds: rounds.unwrap_or(DEFAULT_ROUNDS),
+            with_rounds,
+            reads_requests: reads_requests(a),
+            has_properties: has(&|kind| *kind == SpecKind::Property),
+            has_termination: has(&|kind| *kind == SpecKind::Termination),
+            promises_outputs,
+            has_bound,
+            left_to_check: a.sometimes().map(|(_, spec)| spec).chain(unjudged).map(|spec| spec.name.clone()).collect(),
+        })
+    }
+
+    /// What simulates it.
+    pub fn typed(&self) -> &dyn Typed {
+        self.with_rounds.as_deref().unwrap_or(&*self.entry.typed)
+    }
+
+    pub fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
+        self.typed().simulate_with_coverage(campaign).map(|(tally, coverage)| Runs { tally, coverage })
+    }
+
+    /// Why runs with this result have tested nothing, if so.
+    pub fn untested(&self, Runs { tally, coverage }: &Runs) -> Option<Untested> {
+        let judged_termination = tally.bounded > 0 || (self.promises_outputs && tally.pairs > tally.excused);
+        match coverage {
+            _ if tally.failed_runs > 0 => None,
+            _ if tally.process_rounds == 0 => Some(Untested::NoRound),
+            Some(coverage) if coverage.judged_rounds == 0 => Some(Untested::Discarded(coverage.violated.keys().copied().collect())),
+            _ if !self.has_properties && !judged_termination => Some(Untested::NoClaim),
+            Some(coverage) if self.reads_requests && coverage.requests_read == 0 => Some(Untested::NoRequest),
+            _ => None,
+        }
+    }
+
+    /// A plan in words.
+    pub fn describe(&self, plan: &Plan) -> String {
+        let who = if plan.hostile { "all processes" } else { "one process" };
+        let requests = if self.reads_requests { format!("bursts of {} requests to {who}, ", plan.burst) } else { String::new() };
+        if !self.lifetime.is_long_lived() {
+            return format!("{requests}{plan}");
+        }
+        let disks = if plan.durable { "with disks" } else { "without disks" };
+        format!("n = {}, {} instances, {requests}{disks}, faults: {}", plan.n, plan.slots, plan.weather)
+    }
+
+    /// What each run executes.
+    pub fn each_run(&self, instances: u64) -> String {
+        match self.lifetime.is_long_lived() {
+            true => format!("{instances} long-lived instances (the first for {} rounds)", grouped(self.rounds as u128)),
+            false => format!("{instances} instances"),
+        }
+    }
+
+    /// Prints how often the termination property was judged against its proved bound.
+    pub fn print_bound(&self, tally: &Tally) {
+        let (runs, good) = (grouped(tally.bounded.into()), "had as many good phases as the proof requires");
+        if self.promises_outputs {
+            println!("in {runs} runs the first instance {good}, and all processes had decided by then");
+        } else if self.has_bound {
+            println!("in {runs} runs the first instance {good}, and the termination property held by then");
+        } else if self.has_termination {
+            println!("in {runs} runs the termination property held in the first instance; it has no `#[progress]` that bounds the phases");
+        }
+    }
+
+    pub fn print_requests(&self, runs: &Runs) {
+        if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.reads_requests) {
+            println!("{} requests read", grouped(coverage.requests_read.into()));
+        }
+    }
+
+    /// Adds the coverage, and why nothing was tested, to a JSON object.
+    pub fn add_json(&self, mut result: Value, runs: &Runs) -> Value {
+        let coverage = runs.coverage.as_ref();
+        result["long_lived"] = json!(self.lifetime.is_long_lived());
+        result["requests_read"] = json!(coverage.map(|coverage| coverage.requests_read));
+        result["judged_process_rounds"] = json!(coverage.map(|coverage| coverage.judged_rounds));
+        result["violated_assumptions"] = json!(coverage.map(|coverage| &coverage.violated));
+        result["untested"] = json!(self.untested(runs).map(|why| why.to_string()));
+        result["left_to_check"] = json!(self.left_to_check);
+        result
+    }
+
+    /// The verdict on runs with this result.
+    pub fn verdict(&self, runs: &Runs) -> Verdict {
+        if self.untested(runs).is_some() { Verdict::Undecided } else { Verdict::of(runs.tally.failed_runs == 0) }
+    }
+
+    pub fn print_left_to_check(&self) {
+        if !self.left_to_check.is_empty() {
+            println!("left to check: {}", self.left_to_check.join(", "));
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The course of a run of a long-lived algorithm. Each instance has its own nodes, and goes through periods with faults until a process has
+//! executed the planned rounds.
+//!
+//! Only the first instance is long, and ends with a few phases without faults. The others are short, because many bugs need a certain
+//! order of events soon after the start. For example, a replica of a set that adds an element only once has one chance per instance.
+
+use super::{Event, Judge, Outcome, QUIET, Setup, World, mixed};
+use crate::chance::Chance;
+use crate::durability::Durability;
+use crate::faults::{FaultKind, FaultPlan, MS, windows};
+use crate::machine::Life;
+use crate::oracle::may_block;
+use crate::plan::Plan;
+use crate::service;
+use crate::task::Task;
+use heardof_core::process::Rounds;
+use heardof_core::{Pid, Process};
+use heardof_node::{InstanceId, LongLived};
+
+/// The phases of a short instance.
+const SHORT_PHASES: usize = 8;
+/// Its rounds, if that is longer.
+const SHORT_ROUNDS: usize = 12;
+
+/// In a plan with loss, one instance in this many has the other faults too.
+const ALL_FAULTS_EVERY: usize = 5;
+
+/// The faults end early if no process advances in this many consecutive periods.
+const STALLED_PERIODS: u64 = 8;
+
+/// How often in a period each application wakes up to make a request, besides at the events of its node.
+const WAKE_UPS: u64 = 4;
+
+/// After the faults, no process runs more than this many phases while the others catch up.
+const CALM_PHASES: usize = 3;
+
+pub(super) fn run<P: Process>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, settings: LongLived, judge: Judge<'_>) -> Outcome {
+    let (phase, mut outcome) = (P::Rounds::len(), Outcome::default());
+    for (instance, inputs) in task.inputs.iter().enumerate() {
+        let plan = Plan { seed: Chance::of(plan.seed, 30_000 + instance as u64).bits(), slots: 1, ..plan.clone() };
+        let plan = if instance.is_multiple_of(ALL_FAULTS_EVERY) { plan } else { with_loss_only(plan) };
+        let mut world = World::new(&plan, service::members::<P>(&plan, inputs, &task.parameters, settings, setup.requests));
+        world.machines.iter_mut().for_each(|machine| machine.durability = Some(Durability::default()));
+        if instance > 0 {
+            world.serve(setup.rounds.min(SHORT_ROUNDS.max(SHORT_PHASES * phase)));
+        } else {
+            world.serve(setup.rounds);
+            world.resume(CALM_PHASES * phase, (0..phase).any(may_block::<P>));
+        }
+        outcome.append(instance as InstanceId, world.judge(&mut |_, recordings, alive| judge(instance, recordings, alive)));
+    }
+    outcome
+}
+
+/// The plan with loss as its only fault, if it has loss, and with rounds that wait for every message that is not lost. The other faults test
+/// the node, but mostly give the algorithm empty mailboxes. Independent losses give it the most varied heard-of sets.
+fn with_loss_only(plan: Plan) -> Plan {
+    let (loss, timeout) = (plan.weather.share(FaultKind::Loss), plan.timeout.max(10 * MS));
+    if loss == 0 {
+        return plan;
+    }
+    Plan { weather: FaultPlan::default().with(FaultKind::Loss, loss), durable: false, timeout, grace: timeout, turn: timeout / 4, ..plan }
+}
+
+impl Outcome {
+    /// Adds the outcome of an instance that ran on nodes of its own.
+    fn append(&mut self, instance: InstanceId, other: Outcome) {
+        if instance == 0 {
+            self.alive = other.alive;
+        }
+        self.findings.extend(other.findings);
+        self.alarms.extend(other.alarms.into_iter().map(|(p, _, alarm)| (p, instance, alarm)));
+        self.recoveries.extend(other.recoveries.into_iter().map(|(p, what)| (p, format!("in instance {instance}, {what}"))));
+        self.undecided.extend(other.undecided.into_iter().map(|(p, _)| (p, instance)));
+        self.forgot = self.forgot.or(other.forgot);
+        self.fired.add(&other.fired);
+        self.log = mixed(self.log, other.log);
+        self.events += other.events;
+    }
+}
+
+impl World<'_> {
+    /// Runs under faults until a process has executed `rounds` rounds.
+    fn serve(&mut self, rounds: usize) {
+        let (mut period, mut stalled) = (0, 0);
+        while stalled < STALLED_PERIODS && !self.is_over(rounds) {
+            let before = self.furthest();
+            self.begin_period(period);
+            period += 1;
+            self.until(period * self.plan.stormy, &|world| world.is_over(rounds));
+            stalled = if self.furthest() > before { 0 } else { stalled + 1 };
+        }
+    }
+
+    /// Ends the faults, and runs `rounds` more rounds. Unless the algorithm `may_block`, it is a failure if the rounds stop before that.
+    fn resume(&mut self, rounds: usize, may_block: bool) {
+        self.heal();
+        self.news = self.news.max(self.now);
+        let (last, quiet) = (self.furthest() + rounds, QUIET * self.plan.timeout);
+        while !self.is_over(last) && self.now <= self.news + quiet {
+            self.until(self.news + quiet + 1, &|world| world.is_over(last));
+        }
+        if !self.is_over(last) && !may_block {
+            let running = Pid::all(self.plan.n).filter(|p| self.machines[p.index()].is_running());
+            self.outcome.undecided.extend(running.map(|p| (p, 0)));
+        }
+    }
+
+    /// Schedules the faults and wake-ups of a period. The faults of the first one are those of any run.
+    fn begin_period(&mut self, period: u64) {
+        let (plan, start) = (self.plan, period * self.plan.stormy);
+        let seed = Chance::of(plan.seed, 20_000 + period).bits();
+        if period > 0 {
+            self.windows = windows(&plan.weather, seed, plan.n, plan.stormy);
+            if plan.durable {
+                self.schedule_restarts(seed, start);
+            }
+            self.windows.iter_mut().for_each(|window| (window.from, window.until) = (start + window.from, start + window.until));
+            self.network.replace_windows(&self.windows);
+        }
+        let mut chance = Chance::of(seed, 9103);
+        for p in (0..plan.n).flat_map(|p| (0..WAKE_UPS).map(move |_| p)) {
+            self.agenda.put(start + chance.below(plan.stormy), p, Event::WakeUp);
+        }
+    }
+
+    /// The most rounds that any process has recorded.
+    fn furthest(&self) -> usize {
+        self.machines.iter().map(|machine| machine.recordings[0].rounds.len()).max().unwrap_or(0)
+    }
+
+    /// Whether a process has executed `rounds` rounds, recording has stopped, or no process runs or will restart.
+    fn is_over(&self, rounds: usize) -> bool {
+        let goes_on = self.machines.iter().any(|machine| machine.life == Life::Down || machine.is_running());
+        self.furthest() >= rounds || self.outcome.forgot.is_some() || !goes_on
+    }
+}

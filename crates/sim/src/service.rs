@@ -1,0 +1,92 @@
+//! One process of a long-lived algorithm: the node that services run, and an application that offers it requests.
+//!
+//! Example: the application offers `Add`, waits until the algorithm has read it, and later offers `Remove`.
+
+use crate::chance::Chance;
+use crate::machine::{Member, config};
+use crate::plan::Plan;
+use crate::requests::Requests;
+use heardof_core::value::digest;
+use heardof_core::{Pid, Process};
+use heardof_node::storage::Entry;
+use heardof_node::{App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Node, Offer, RecoverError, Status};
+use std::ops::Range;
+
+/// The only instance of a long-lived algorithm.
+const INSTANCE: InstanceId = 0;
+
+/// The application.
+struct Service<'a, P: Process> {
+    input: &'a P::Input,
+    parameters: &'a P::Parameters,
+    settings: LongLived,
+    attempt: Attempt,
+    requests: Requests<'a, P::Request>,
+}
+
+/// The processes of one instance, with these inputs. In one instance of three the nodes do not rest between phases.
+pub fn members<'a, P: Process>(
+    plan: &Plan,
+    inputs: &'a [P::Input],
+    parameters: &'a P::Parameters,
+    settings: LongLived,
+    pool: &'a [P::Request],
+) -> Vec<Box<dyn Member + 'a>> {
+    let mut chance = Chance::of(plan.seed, 9102);
+    let settings = if chance.below(3) == 0 { settings.without_rest() } else { settings };
+    // A node skips fewer phases for a retried request.
+    let attempt = *chance.of_these(&[Attempt::First, Attempt::Retry]);
+    let member = |(k, input)| -> Box<dyn Member + 'a> {
+        let node = Node::<P>::long_lived(config(plan, k, 0), settings).expect("a plan has processes and a time-out");
+        Box::new(Hosted { node, app: Service { input, parameters, settings, attempt, requests: Requests::new(plan, k, pool, plan.burst) } })
+    };
+    inputs.iter().enumerate().map(member).collect()
+}
+
+impl<P: Process> Member for Hosted<P, Service<'_, P>> {
+    fn start(&mut self, now: u64) {
+        let Hosted { node, app } = self;
+        if node.status(INSTANCE).is_none() {
+            let (input, parameters) = (app.input.clone(), app.parameters.clone());
+            node.handle_propose(now, INSTANCE, parameters, input, app).expect("the node has no instance yet");
+        }
+        self.request(now);
+        self.node.handle_start(now, &mut self.app);
+    }
+    fn request(&mut self, now: u64) {
+        let Hosted { node, app } = self;
+        // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a deadline.
+        let waits = node.offer() == Offer::Waiting;
+        if waits && !app.requests.rarely() {
+            return;
+        }
+        let request = app.requests.poll();
+        if waits || request.is_some() {
+            node.handle_offer(now, request, app.attempt, app);
+        }
+    }
+    fn propose(&mut self, _: u64, _: Range<InstanceId>) {}
+    fn decided(&self) -> &[bool] {
+        &[]
+    }
+    fn open(&self) -> usize {
+        usize::from(self.node.status(INSTANCE) == Some(Status::Running))
+    }
+    fn recover(&mut self, key: InstanceId, entry: &Entry) -> Result<(), RecoverError> {
+        self.node.recover(key, entry, &mut self.app)
+    }
+    fn forget(&mut self, config: Config) {
+        self.node = Node::long_lived(config, self.app.settings).expect("the same settings were accepted at the start");
+    }
+    fn durable_state(&self) -> Option<u64> {
+        let shows = self.open() > 0 && self.node.is_durable();
+        self.node.state(INSTANCE).filter(|_| shows).map(digest)
+    }
+}
+
+impl<P: Process> App<P> for Service<'_, P> {
+    fn join(&mut self, _: InstanceId) -> Join<P> {
+        Join::No
+    }
+    fn decided(&mut self, _: InstanceId, _: &P, _: Option<Pid>) {}
+}
