@@ -11,7 +11,7 @@ use crate::check::{admissible, no_parameters, parameters};
 use crate::page::Page;
 use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
-use crate::run::{assumed, secure, stays_away};
+use crate::run::{assumed, secure};
 use crate::show::{json, now, program};
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
@@ -19,7 +19,7 @@ use heardof_core::Datum;
 use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::process::Faults;
 use heardof_core::trace::{Findings, Trace};
-use heardof_net::cluster::AUTHENTIC_LINKS;
+use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
 use incarnations::{Kills, Lived, Lives};
 use process::Process;
@@ -98,9 +98,9 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
         return Err(Failure::usage(format!("--kill {id}@{at:?}: expected a process of this cluster, 0 to {}", args.n - 1)));
     }
     if (args.restarts.is_some() || args.storage.is_some())
-        && let Some(why) = stays_away(entry)
+        && let Some(predicate) = assumed(entry).first()
     {
-        return Err(Failure::usage(format!("expected neither --restarts nor --storage: {why}")));
+        return Err(Failure::usage(format!("expected neither --restarts nor --storage: {}", must_not_restart(&entry.name, predicate))));
     }
     Ok(entry)
 }

@@ -118,14 +118,6 @@ pub fn claims_json(found: &Findings) -> Vec<Value> {
     found.claims.iter().map(one).collect()
 }
 
-/// The first assumption that the run violates, unless that is in `tail`: the rounds after the first process has ended as planned.
-pub fn broken_assumption(found: &Findings, tail: usize) -> Option<&Outside> {
-    found.outside.as_ref().filter(|outside| match outside {
-        Outside::Predicate { round, .. } | Outside::Absent { round, .. } => *round < tail,
-        _ => true,
-    })
-}
-
 /// The run of these traces as a picture, with the places where it is not the model's; `alive` are those that were not killed.
 pub fn drawn(entry: &Entry, traces: &[Trace], replay: &Replay, alive: &dyn Fn(usize) -> bool) -> Result<Run, Failure> {
     let undrawn = |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", entry.name));
@@ -156,10 +148,8 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     };
     let found = replay_traces(entry, &traces, judging)?;
     let (replay, violations) = (&found.replay, violations(&found).collect::<Vec<_>>());
-    let doubt = match broken_assumption(&found, usize::MAX) {
-        Some(outside) => Some(format!("{outside}; properties and invariants were evaluated only before that")),
-        None => (is_long_lived && replay.rounds == 0).then(|| "nothing was tested: the traces have no round".into()),
-    };
+    let doubt = (is_long_lived && replay.rounds == 0).then(|| "nothing was tested: the traces have no round".to_string());
+    let note = found.outside.as_ref().map(|outside| format!("{outside}; properties and invariants were evaluated only before that"));
     let verdict = Verdict::of(replay.mismatch_count == 0 && violations.is_empty());
     let verdict = if doubt.is_some() { verdict.and(Verdict::Undecided) } else { verdict };
     if args.pictures.any() {
@@ -172,7 +162,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                 count => format!("{count} differences between run and model"),
             },
             holds: verdict == Verdict::Holds,
-            remarks: outside(replay).collect(),
+            remarks: outside(replay).chain(note.clone()).collect(),
             reproduce: format!("{} replay {}", program(), files.join(" ")),
             run: drawn(entry, &traces, replay, &|_| false)?,
         });
@@ -189,7 +179,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         let figures = json!({
             "process_rounds": replay.process_rounds, "rounds": replay.rounds, "mismatch_count": replay.mismatch_count, "mismatches": mismatches,
             "predicates": predicates, "recovered": traces.iter().map(|trace| trace.recovered.len()).sum::<usize>(),
-            "compared_states": found.compared_states, "claims": claims_json(&found), "inconclusive": doubt,
+            "compared_states": found.compared_states, "claims": claims_json(&found), "inconclusive": doubt.as_slice(), "notes": note.as_slice(),
         });
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
         return Ok(verdict);
@@ -204,6 +194,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
     if !matches!(judging, Judging::Never) {
         coverage(&found).iter().for_each(|line| println!("{line}"));
     }
+    note.iter().for_each(|note| println!("note: {note}"));
     violations.iter().for_each(|violation| println!("VIOLATION: {violation}"));
     doubt.iter().for_each(|doubt| println!("INCONCLUSIVE: {doubt}"));
     println!("{} process-rounds replayed in lock-step, {} mismatches", replay.process_rounds, replay.mismatch_count);

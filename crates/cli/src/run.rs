@@ -9,10 +9,10 @@ use crate::show::spinner;
 use crate::typed::default_input;
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
-use heardof_core::ir::SpecKind;
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::trace::Record;
+use heardof_net::cluster::assumed_predicates;
 use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
 use heardof_node::Output;
 use serde_json::json;
@@ -20,40 +20,16 @@ use std::path::Path;
 
 /// The safety predicates that the algorithm does not enforce by waiting: the network must keep them.
 pub fn assumed(entry: &Entry) -> Vec<String> {
-    let a = entry.machine.algorithm();
-    if crate::list::blocks(a) {
-        return vec![];
-    }
-    a.specs.iter().filter(|s| s.kind == SpecKind::Safety).map(|s| s.name.clone()).collect()
-}
-
-/// Why a process of this algorithm must not restart after a crash, if it must not: its heard-of set is empty in the rounds that it missed,
-/// which violates the predicate assumed of every round.
-pub fn stays_away(entry: &Entry) -> Option<String> {
-    let assumed = assumed(entry).into_iter().next()?;
-    Some(format!("{} assumes `{assumed}` of every round, so a crashed process must not restart: it has missed rounds", entry.name))
+    assumed_predicates(entry.machine.algorithm())
 }
 
 /// The cluster file, if it fits the algorithm and the arguments.
 fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
-    if let Some(other) = cluster.algorithm.as_ref().filter(|a| **a != entry.name) {
-        return Err(Failure::usage(format!("{}: the cluster runs {other}, not {}", args.cluster.display(), entry.name)));
-    }
+    cluster.accepts(entry.machine.algorithm(), cluster.recovery == Some(Recovery::Disk))?;
     if args.id >= cluster.n() {
         let message = format!("{}: expected an --id of 0 to {}, found {}", args.cluster.display(), cluster.n() - 1, args.id);
         return Err(Failure::usage(message));
-    }
-    let assumed = assumed(entry);
-    if let Some(missing) = assumed.iter().find(|a| !cluster.assume.contains(a)) {
-        let message =
-            format!("{}: {} assumes `{missing}` of the network; accept it with assume = [{missing:?}]", args.cluster.display(), entry.name);
-        return Err(Failure::usage(message));
-    }
-    if cluster.recovery == Some(Recovery::Disk)
-        && let Some(why) = stays_away(entry)
-    {
-        return Err(Failure::usage(format!("{}: expected recovery = \"none\": {why}", args.cluster.display())));
     }
     Ok(cluster)
 }

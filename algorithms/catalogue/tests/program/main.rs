@@ -6,6 +6,7 @@ mod evidence;
 mod files;
 mod ghosts;
 mod incomplete;
+mod long_lived;
 mod modelling;
 mod mutants_proved;
 mod prover_verdicts;

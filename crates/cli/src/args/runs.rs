@@ -150,7 +150,7 @@ pub struct Certificates {
     The replay of a long-lived algorithm also evaluates its properties and invariants.\n\n\
     Exit codes: 0 every state agrees; 1 a mismatch or a violation, and it is shown; \
     2 usage or environment: a trace is damaged, or belongs to another run or algorithm; \
-    3 a long-lived run has no round, or violates an assumption"
+    3 a long-lived run has no round"
 )]
 pub struct Replay {
     /// The traces of all processes of one run, and the source file (*.rs) of the algorithm unless it is built into this program

@@ -7,13 +7,13 @@ use super::process::Process;
 use super::{LongRun, Plan};
 use crate::Verdict;
 use crate::json_values::to_json;
-use crate::replay::{broken_assumption, some_rounds, violations};
+use crate::replay::{some_rounds, violations};
 use crate::run::assumed;
 use heardof_core::ir::lifetime::promises_outputs;
 use heardof_core::ir::transfer::of_outputs;
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::machine::Subject;
-use heardof_core::trace::{Findings, Trace};
+use heardof_core::trace::{Findings, Outside, Trace};
 
 /// What a run shows.
 #[derive(Default)]
@@ -30,6 +30,14 @@ impl Assessment {
     pub fn verdict(&self) -> Verdict {
         Verdict::of(self.problems.is_empty()).and(if self.doubts.is_empty() { Verdict::Holds } else { Verdict::Undecided })
     }
+}
+
+/// The first assumption that the run violates, unless that is in `tail`: the rounds after the first process has ended as planned.
+fn broken_assumption(found: &Findings, tail: usize) -> Option<&Outside> {
+    found.outside.as_ref().filter(|outside| match outside {
+        Outside::Predicate { round, .. } | Outside::Absent { round, .. } => *round < tail,
+        _ => true,
+    })
 }
 
 impl Plan<'_> {
