@@ -1,6 +1,6 @@
 //! `run`, `cluster`, `replay` and `bench` of long-lived algorithms, and verdicts that follow only the specification.
 
-use heardof_core::trace::{Budget, NO_DIGEST, Record, Replayer, RoundRecord, Trace};
+use heardof_core::trace::{Budget, Claim, NO_DIGEST, Record, Replayer, RoundRecord, Trace};
 use heardof_core::{Machine, Native};
 use heardof_net::reserve_addresses;
 use serde_json::{Value, json};
@@ -143,13 +143,15 @@ fn expensive_claims_are_sampled_over_the_whole_run() {
     let here = folder("sampled");
     expect(&here, "cluster raft -n 1 --rounds 100 --keep .", 0, "nothing was violated");
     let (machine, time) = (Native::<heardof_algorithms::Raft<u64>>::new().expect("it has a text"), Cell::new(Duration::ZERO));
-    // Each evaluation seems to take a second.
-    let clock = || time.replace(time.get() + Duration::from_secs(1));
+    // Each evaluation seems to take a millisecond.
+    let clock = || time.replace(time.get() + Duration::from_millis(1));
     let replayer =
-        Replayer::new(&machine).typed::<heardof_algorithms::Raft<u64>>().with_claims(Budget::timed(Duration::from_secs(20), &clock));
+        Replayer::new(&machine).typed::<heardof_algorithms::Raft<u64>>().with_claims(Budget::timed(Duration::from_millis(40), &clock));
     let found = replayer.run(&traces(&here, 1), machine.algorithm().fingerprint()).expect("one run");
     assert_eq!(found.replay.mismatches, []);
-    assert!(found.claims.len() > 5 && found.claims.iter().all(|c| (5..=20).contains(&c.evaluated) && c.violated.is_none()), "{found:?}");
+    // The first quarter of the budget lasts for ten evaluations at most.
+    let is_sampled = |claim: &Claim| (11..=45).contains(&claim.evaluated) && claim.evaluated < claim.applicable && claim.violated.is_none();
+    assert!(found.claims.len() > 5 && found.claims.iter().all(is_sampled), "{:#?}", found.claims);
 }
 
 #[test]

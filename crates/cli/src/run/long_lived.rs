@@ -1,6 +1,6 @@
 //! `run` of a long-lived algorithm: a request for each line of standard input, and a line of standard output for each output.
 //!
-//! For Raft, the line `7` leads to `{"event":"output","field":"applied","index":0,"round":4,"value":{"command":7,"term":0}}`.
+//! For Raft, the line `7` leads to `{"event":"output","field":"applied","value":{"term":0,"command":7},"round":4,"index":0}`.
 
 use super::lines::{self, Line};
 use super::{Process, end_event, say};

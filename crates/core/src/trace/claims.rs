@@ -36,6 +36,11 @@ impl fmt::Debug for Budget<'_> {
 /// The part of its budget that a claim may spend at once. The rest is released round by round.
 const ADVANCE: f64 = 0.25;
 
+/// An evaluation may have been interrupted by the scheduler. So predictions take it for at most `OUTLIER` times as long as was expected, or
+/// for `SHORT_EVALUATION` seconds if that is more.
+const OUTLIER: f64 = 4.0;
+const SHORT_EVALUATION: f64 = 0.001;
+
 struct Account {
     claim: Claim,
     spec: usize,
@@ -45,8 +50,8 @@ struct Account {
     /// Whether it is evaluated in the next state.
     is_due: bool,
     spent: Duration,
-    /// The round and the duration of its last evaluation.
-    last: (usize, Duration),
+    /// The round and the seconds of its last evaluation.
+    last: (usize, f64),
 }
 
 /// The properties and invariants of an algorithm.
@@ -75,7 +80,7 @@ impl<'a> Claims<'a> {
                 applies_before: algorithm.rounds.iter().enumerate().map(applies).collect(),
                 is_due: false,
                 spent: Duration::ZERO,
-                last: (0, Duration::ZERO),
+                last: (0, 0.0),
             }
         });
         Claims { accounts: accounts.collect(), budget, rounds, copying: Duration::ZERO }
@@ -84,12 +89,12 @@ impl<'a> Claims<'a> {
     /// Selects the claims for the state after `round` rounds, while `model` is still in the state before.
     pub(super) fn select(&mut self, model: &mut dyn Model, round: usize) {
         let released = ADVANCE + (1.0 - ADVANCE) * round as f64 / self.rounds.max(1) as f64;
-        let allowance = self.budget.per_claim.as_secs_f64() * released;
+        let budget = self.budget.per_claim.as_secs_f64();
         for account in &mut self.accounts {
-            // States grow with the rounds at most, and few claims are worse than quadratic in the state.
-            let growth = ((round + 1) as f64 / (account.last.0 + 1) as f64).powi(2);
-            let expected = account.spent.as_secs_f64() + account.last.1.as_secs_f64() * growth;
-            account.is_due = account.applies(round) && expected <= allowance;
+            let (expected, spent) = (account.expected(round), account.spent.as_secs_f64());
+            // A claim that has used its advance early is still evaluated each time the run has doubled, while one evaluation is affordable.
+            let is_overdue = round >= 2 * account.last.0 && expected <= budget * ADVANCE;
+            account.is_due = account.applies(round) && (spent + expected <= budget * released || is_overdue);
         }
         if self.accounts.iter().any(|account| account.is_due && account.is_step) {
             let start = (self.budget.clock)();
@@ -108,8 +113,9 @@ impl<'a> Claims<'a> {
             let start = (self.budget.clock)();
             let holds = model.holds(account.spec);
             let copying = if account.is_step { self.copying } else { Duration::ZERO };
-            account.last = (round, (self.budget.clock)().saturating_sub(start) + copying);
-            account.spent += account.last.1;
+            let duration = (self.budget.clock)().saturating_sub(start) + copying;
+            account.last = (round, duration.as_secs_f64().min((account.expected(round) * OUTLIER).max(SHORT_EVALUATION)));
+            account.spent += duration;
             account.claim.evaluated += 1;
             if holds != Ok(true) {
                 (account.claim.violated, account.claim.stuck) = (Some(round), holds.err());
@@ -123,6 +129,11 @@ impl<'a> Claims<'a> {
 }
 
 impl Account {
+    /// The seconds of an evaluation after `round` rounds. States grow with the rounds at most, and few claims are worse than quadratic.
+    fn expected(&self, round: usize) -> f64 {
+        self.last.1 * ((round + 1) as f64 / (self.last.0 + 1) as f64).powi(2)
+    }
+
     fn applies(&self, round: usize) -> bool {
         self.claim.violated.is_none() && (round > 0 || !self.is_step) && self.applies_before[round % self.applies_before.len()]
     }
