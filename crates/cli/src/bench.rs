@@ -15,7 +15,7 @@ use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
 use heardof_core::ir::lifetime::Lifetime;
-use heardof_net::{Cluster, Load, Measured, ServeOptions};
+use heardof_net::{Cluster, Load, Measured, Recovery, ServeOptions};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -213,6 +213,9 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
 
 fn cluster_file(benched: &Setup<'_>, args: &args::Bench, addresses: &[SocketAddr]) -> String {
     let mut out = format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
+    if args.storage.is_some() {
+        let _ = writeln!(out, "recovery = \"{}\"", Recovery::Disk);
+    }
     if !benched.parameters.is_empty() {
         out += "\n[parameters]\n";
         benched.parameters.iter().for_each(|(name, value)| _ = writeln!(out, "{name} = \"{value}\""));

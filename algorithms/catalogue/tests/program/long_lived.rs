@@ -109,7 +109,7 @@ fn a_cluster_is_judged_by_its_own_specification() {
         (FIRST, "s[i].done)", "s[i].decision.is_some())", once, 1, "PROBLEM: p1 produced no output: `ends` does not hold"),
         (FIRST, "// more", modest, once, 1, "PROBLEM: `modest` is violated after round 0"),
         (FIRST, "", "", "cluster a.rs --rounds 5", 2, "first decides once: expected neither --rounds nor --lasts"),
-        (COUNTER, "", "", "bench a.rs -n 1 --lasts 100ms", 0, "requests read per second"),
+        (COUNTER, "", "", "bench a.rs -n 1 --lasts 1s --storage disk", 0, "requests read per second"),
     ];
     std::thread::scope(|scope| {
         for (k, (source, old, new, line, code, text)) in cases.into_iter().enumerate() {

@@ -82,7 +82,7 @@ pub(super) fn bench(entry: &Entry, args: &args::Bench) -> Result<Verdict, Failur
     if processes.iter().any(|process| process["rejected"] == true) {
         return Err(Failure::usage(format!("{}: requests cannot be generated: not every {} is a request", entry.name, algorithm.request)));
     }
-    let total = |key: &str| processes.iter().map(|process| rate(process, key)).sum::<Option<f64>>();
+    let total = |key: &str| processes.iter().map(|process| rate(process, key)).sum::<Option<f64>>().filter(|_| !processes.is_empty());
     let slowest = |key: &str| processes.iter().filter_map(|process| rate(process, key)).reduce(f64::min).unwrap_or(0.0);
     let (rounds, requests, outputs, cores) =
         (slowest("rounds"), total("requests").unwrap_or(0.0), slowest("outputs"), total("cpu_seconds"));
