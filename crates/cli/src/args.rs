@@ -27,6 +27,8 @@ pub struct Args {
 /// The commands.
 #[derive(Subcommand, Debug)]
 pub enum Command {
+    /// Creates a crate with a small algorithm, a service around it, and a test that checks and proves it
+    New(New),
     /// Shows the algorithms: problem, faults, rounds, parameters, predicates, and which properties transfer to a running system
     List(List),
     /// Prints an algorithm and its specification in the papers' notation
@@ -55,6 +57,17 @@ pub enum Command {
     Bench(Bench),
     /// Runs a one-minute tour of the main commands
     Demo(Demo),
+}
+
+/// `new`
+#[derive(Arguments, Debug)]
+#[command(after_help = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment")]
+pub struct New {
+    /// The directory to create; its last component names the crate
+    pub name: PathBuf,
+    /// The source of Heardof, on which the crate depends [default: the one that this program was built from]
+    #[arg(long, value_name = "PATH")]
+    pub heardof: Option<PathBuf>,
 }
 
 /// `list`

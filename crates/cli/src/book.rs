@@ -26,6 +26,7 @@ chapters! {
     Raft = "../../../docs/book/src/raft.md";
     Simulate = "../../../docs/book/src/simulate.md";
     Found = "../../../docs/book/src/found.md";
+    New = "../../../docs/book/src/new.md";
     Run = "../../../docs/book/src/run.md";
     LongLived = "../../../docs/book/src/long-lived.md";
     Tls = "../../../docs/book/src/tls.md";

@@ -1,5 +1,5 @@
 //! The command line of Heardof for any set of algorithms:
-//! `list explain check prove certify solve mutants simulate run cluster certificates replay bench demo`.
+//! `new list explain check prove certify solve mutants simulate run cluster certificates replay bench demo`.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`: `heardof::cli!(MyAlgorithm<u64>);`.
 //!
@@ -20,6 +20,7 @@ mod gallery;
 mod json_values;
 mod list;
 mod mutants;
+mod new;
 mod page;
 mod prove;
 mod refuted;
@@ -141,6 +142,16 @@ pub fn main(mut registry: Registry) -> ExitCode {
     }
 }
 
+/// Runs one command on the algorithms of `registry`, as a test does: `execute(&registry, &["prove", "paxos"])`. It prints the usual report.
+/// Files cannot stand for algorithms here, and `cluster` and `bench` need [`main`], because they start this program again.
+///
+/// # Errors
+/// Where [`main`] ends with exit code 2, for example without a solver.
+pub fn execute(registry: &Registry, words: &[&str]) -> Result<Verdict, Failure> {
+    let args = args::Args::try_parse_from(["heardof"].iter().chain(words)).map_err(|error| Failure::usage(error.to_string()))?;
+    registry.error().map_or_else(|| dispatch(registry, args.command), Err)
+}
+
 fn is_users(file: &str) -> bool {
     !["crates/check", "crates/node", "crates/net", "crates/sim", "crates/cli"].iter().any(|ours| file.contains(ours))
 }
@@ -148,6 +159,7 @@ fn is_users(file: &str) -> bool {
 fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Failure> {
     warnings::print(registry, &command);
     match command {
+        args::Command::New(a) => new::new(&a),
         args::Command::List(a) => list::list(registry, &a),
         args::Command::Explain(a) => list::explain(registry, &a),
         args::Command::Check(a) => check::check(registry, &a, check::Unbounded::Search),

@@ -9,6 +9,7 @@ mod incomplete;
 mod long_lived;
 mod modelling;
 mod mutants_proved;
+mod new;
 mod prover_verdicts;
 mod restarts;
 mod simulated;

@@ -1,0 +1,26 @@
+//! Checks the algorithm for three processes, and proves it for every number of processes. `cargo test -- --nocapture` shows the reports.
+
+#[path = "../src/algorithm.rs"]
+mod algorithm;
+
+use heardof::cli::{Registry, Verdict};
+
+/// Runs a command of `heardof` on the compiled algorithm.
+fn assert_holds(command: &[&str]) {
+    let registry = Registry::new().with::<algorithm::ReplicatedLog<u8>>();
+    match heardof::cli::execute(&registry, command) {
+        Ok(verdict) => assert_eq!(verdict, Verdict::Holds, "see the report of `{}`", command.join(" ")),
+        Err(failure) => panic!("{failure}"),
+    }
+}
+
+#[test]
+fn holds_for_three_processes() {
+    assert_holds(&["check", "replicated_log", "-n", "3", "--phases", "2"]);
+}
+
+/// Needs the SMT solver z3. Without it, the test fails and says how to install it.
+#[test]
+fn is_proved_for_every_number_of_processes() {
+    assert_holds(&["prove", "replicated_log"]);
+}

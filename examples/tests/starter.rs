@@ -1,0 +1,74 @@
+//! The service that `heardof new` creates, as the book runs it: three processes answer requests, also while one is killed and after it
+//! has restarted.
+
+use heardof_net::reserve_addresses;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_starter");
+const CLUSTER: &str = include_str!("../../crates/cli/template/cluster.toml");
+
+struct Server(Child);
+
+impl Server {
+    fn start(directory: &Path, id: usize, clients: SocketAddr) -> Server {
+        let words = ["serve".to_string(), id.to_string(), clients.to_string()];
+        Server(Command::new(PROGRAM).args(words).current_dir(directory).stdout(Stdio::piped()).spawn().expect("it starts"))
+    }
+
+    fn wait_until_ready(&mut self) {
+        let mut line = String::new();
+        BufReader::new(self.0.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it prints text");
+        assert!(line.contains("serves clients on"), "{line}");
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        // It may have exited already.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// What `send` prints.
+fn send(server: SocketAddr, request: &str) -> String {
+    let output = Command::new(PROGRAM).args(["send", &server.to_string()]).args(request.split(' ')).output().expect("it runs");
+    assert_eq!(output.status.success(), output.stderr.is_empty());
+    String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).trim_end().to_string()
+}
+
+#[test]
+fn three_processes_answer_and_survive_kills() {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("starter");
+    // It exists only if the test ran before.
+    let _ = fs::remove_dir_all(&directory);
+    fs::create_dir_all(&directory).expect("the target directory is writable");
+    let addresses = reserve_addresses(6).expect("there are free ports");
+    let (peers, clients) = addresses.split_at(3);
+    let cluster = (0..3).fold(CLUSTER.to_string(), |text, id| text.replace(&format!("127.0.0.1:740{id}\""), &format!("{}\"", peers[id])));
+    fs::write(directory.join("cluster.toml"), cluster).expect("the directory is writable");
+    let start = |ids: &[usize]| {
+        let mut servers: Vec<Server> = ids.iter().map(|id| Server::start(&directory, *id, clients[*id])).collect();
+        servers.iter_mut().for_each(Server::wait_until_ready);
+        servers
+    };
+
+    let mut servers = start(&[0, 1, 2]);
+    assert_eq!(send(clients[2], "get greeting"), "not found");
+    assert_eq!(send(clients[0], "set greeting hello, world"), "ok");
+    assert_eq!(send(clients[1], "get greeting"), "value: hello, world");
+    assert_eq!(send(clients[1], "delete greeting"), "error: expected `set KEY VALUE` or `get KEY`");
+
+    drop(servers.remove(0));
+    assert_eq!(send(clients[1], "set greeting goodbye"), "ok");
+    servers.extend(start(&[0]));
+    assert_eq!(send(clients[0], "get greeting"), "value: goodbye");
+
+    drop(servers);
+    let _majority = start(&[0, 2]);
+    assert_eq!(send(clients[2], "get greeting"), "value: goodbye");
+}
