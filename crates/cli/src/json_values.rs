@@ -201,7 +201,7 @@ mod tests {
 
     fn operation() -> Sort {
         let put = vec![("key", Sort::Pid), ("value", <Option<u8>>::sort())];
-        let (one, two) = (vec![("0", <Option<()>>::sort())], vec![("0", Sort::Text), ("1", <[i8; 2]>::sort())]);
+        let (one, two) = (vec![("0", <Option<()>>::sort())], vec![("0", Sort::Text), ("1", <[i32; 2]>::sort())]);
         Sort::Enum("Op", vec![("Get", vec![]), ("Put", put), ("One", one), ("Two", two)])
     }
 
@@ -228,7 +228,7 @@ mod tests {
             (r#"{"Put": {"key": 3}}"#, "expected a process from 0 to 2 at .Put.key, found 3"),
             (r#"{"Put": {"key": 0, "value": 256}}"#, "expected a number of type u8 at .Put.value, found 256"),
             (r#"{"Put": {"kye": 0}}"#, r#"expected an object with the fields key, value at .Put, found {"kye":0}"#),
-            (r#"{"Two": ["a", [1, 1.5]]}"#, "expected a number of type i8 at .Two[1][1], found 1.5"),
+            (r#"{"Two": ["a", [1, 1.5]]}"#, "expected a number of type i32 at .Two[1][1], found 1.5"),
             (r#"{"Two": ["a", [1]]}"#, "expected an array of 2 elements at .Two[1], found [1]"),
             ("7", r#"expected one of "Get", {"Put": ..}, {"One": ..}, {"Two": ..}, found 7"#),
         ];
