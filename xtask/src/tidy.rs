@@ -31,7 +31,7 @@ const MODULE_LINES: usize = 600;
 const ALGORITHM_LINES: usize = 300;
 
 /// Which crates of the project a crate may depend on.
-const ARROWS: [(&str, &[&str]); 26] = [
+const ARROWS: [(&str, &[&str]); 27] = [
     ("builtins", &[]),
     ("core", &["heardof-builtins"]),
     ("syntax", &["heardof-builtins"]),
@@ -105,8 +105,12 @@ const ARROWS: [(&str, &[&str]); 26] = [
 
 /// Words that only some folders may use: (word, folders where it is at home, why).
 const AT_HOME: [(&str, &[&str], &str); 7] = [
-    ("TcpListener", &["crates/net/", "examples/inventory/", "crates/log/examples/"], "only net opens sockets"),
-    ("TcpStream", &["crates/net/", "crates/log/examples/"], "only net opens sockets"),
+    (
+        "TcpListener",
+        &["crates/net/", "examples/inventory/", "examples/kv/", "crates/cli/template/", "crates/log/examples/", "crates/runtime/examples/"],
+        "only net opens sockets",
+    ),
+    ("TcpStream", &["crates/net/", "crates/cli/template/", "crates/log/examples/", "crates/runtime/examples/"], "only net opens sockets"),
     ("UdpSocket", &["crates/net/"], "only net opens sockets"),
     (
         "Instant::now",

@@ -27,6 +27,7 @@ chapters! {
     Simulate = "../../../docs/book/src/simulate.md";
     Found = "../../../docs/book/src/found.md";
     New = "../../../docs/book/src/new.md";
+    Service = "../../../docs/book/src/service.md";
     Run = "../../../docs/book/src/run.md";
     LongLived = "../../../docs/book/src/long-lived.md";
     Tls = "../../../docs/book/src/tls.md";

@@ -11,7 +11,8 @@ type Log = Runtime<Raft<Batch<String>>>;
 
 const IN_FLIGHT: u64 = 64;
 /// The commands of one measurement.
-const MEASURED: u64 = 1000 * IN_FLIGHT;
+const MEASURED: u64 = 300 * IN_FLIGHT;
+const REPETITIONS: usize = 7;
 const IDLE: Duration = Duration::from_secs(5);
 
 /// The CPU time of all threads, in microseconds.
@@ -33,24 +34,40 @@ fn commit(log: &Log, count: u64) -> Result<f64, Box<dyn Error>> {
     Ok((cpu()? - before) / count as f64)
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
-    let directory = std::env::args_os().nth(1).map(PathBuf::from);
-    let addresses = heardof_net::reserve_addresses(3)?;
+/// Starts three processes, and commits `count` commands.
+fn cluster(directory: Option<PathBuf>, count: u64) -> Result<Vec<Log>, Box<dyn Error>> {
+    let addresses = heardof_net::reserve_addresses(3)?.leak();
     let start = |id| {
-        let builder = Log::builder(Cluster::local("history", TransportKind::Tcp, addresses.to_vec()), id);
+        let builder = Log::builder(Cluster::local("history", TransportKind::Tcp, addresses.clone()), id);
         directory.iter().fold(builder, |builder, directory| builder.storage(directory)).start(())
     };
     let logs = [0, 1, 2].map(start).into_iter().map(|log| log.wait()).collect::<Result<Vec<_>, _>>()?;
-    commit(&logs[0], 10_000)?;
-    let early = commit(&logs[0], MEASURED)?;
-    let between = commit(&logs[0], 1_000_000 - 10_000 - MEASURED)?;
-    let late = commit(&logs[0], MEASURED)?;
-    println!(
-        "CPU per command: {early:.2} µs after 10 000, {between:.2} µs in between, {late:.2} µs after 1 000 000: {:.2} times",
-        late / early
-    );
+    commit(&logs[0], count).map(|_| logs)
+}
+
+fn median(mut costs: Vec<f64>) -> f64 {
+    costs.sort_by(f64::total_cmp);
+    costs[costs.len() / 2]
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let directory = |name: &str| std::env::args_os().nth(1).map(|root| PathBuf::from(root).join(name));
+    let long = cluster(directory("long"), 1_000_000)?;
+    // The measurements alternate. No cluster ends before the last one, because memory that was freed is cheaper than new memory.
+    let (mut short, mut early, mut late) = (vec![], vec![], vec![]);
+    for k in 0..REPETITIONS {
+        short.push(cluster(directory(&format!("short-{k}")), 10_000)?);
+        early.push(commit(&short[k][0], MEASURED)?);
+        late.push(commit(&long[0], MEASURED)?);
+    }
+    let (early, late) = (median(early), median(late));
+    println!("CPU per command: {early:.2} µs after 10 000, {late:.2} µs after 1 000 000: {:.2} times", late / early);
+    short.iter().flatten().try_for_each(|log| log.close().wait())?;
+    let idle = |time| assert!(long[0].with_timeout(time).wait_for(|_| None::<()>).wait().is_err(), "only the time-out ends the wait");
+    // The threads that were closed end meanwhile.
+    idle(IDLE / 5);
     let before = cpu()?;
-    assert!(logs[0].with_timeout(IDLE).wait_for(|_| None::<()>).wait().is_err(), "only the time-out ends the wait");
+    idle(IDLE);
     println!("idle, all three processes: {:.2} % of a core", (cpu()? - before) / IDLE.as_micros() as f64 * 100.0);
     Ok(())
 }
