@@ -33,7 +33,7 @@ const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 const RESERVED: [&str; 12] =
     ["alloc", "build", "core", "crate", "deps", "examples", "incremental", "proc_macro", "self", "std", "super", "test"];
 
-/// The longest name of a crate, in bytes, as on crates.io.
+/// The longest name of a crate, in bytes.
 const MAX_NAME: usize = 64;
 
 pub fn new(args: &New) -> Result<Verdict, Failure> {

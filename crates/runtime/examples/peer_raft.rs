@@ -1,5 +1,5 @@
 //! The catalogue's Raft in the [side-by-side benchmark](harness): a thread for each client submits typed commands and waits for their
-//! answers, and one thread applies the committed commands.
+//! answers. Every process applies the committed commands on its own thread.
 
 #[path = "../../log/examples/harness/mod.rs"]
 mod harness;
@@ -9,20 +9,21 @@ use heardof_algorithms::Raft;
 use heardof_runtime::{Batch, Cluster, Commands, Runtime, TransportKind};
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 type Log = Runtime<Raft<Batch<Payload>>>;
 
 struct Machine(Mutex<(Fold, Commands<Payload>)>);
 
 impl Machine {
-    /// Applies what is committed. Returns the digest of the state, and the number of commands.
-    fn apply(&self) -> Option<(u64, u64)> {
+    /// Applies what is committed. Returns the digest of the state.
+    fn apply(&self) -> Option<u64> {
         let (state, commands) = &mut *self.0.lock().ok()?;
         while let Some((_, command)) = commands.try_next().ok()? {
             state.add(&command.0);
         }
-        Some((state.fold ^ state.count, state.count))
+        Some(state.fold ^ state.count)
     }
 }
 
@@ -37,7 +38,7 @@ fn serve(log: &Log, machine: &Machine, leads: bool, mut client: TcpStream) -> Op
             let answer = match u64::from_le_bytes(*id) {
                 ASK_LEADER if leads => ASK_LEADER,
                 ASK_LEADER => NOT_LEADER,
-                ASK_DIGEST => machine.apply()?.0,
+                ASK_DIGEST => machine.apply()?,
                 id => {
                     payloads.push(payload);
                     id
@@ -62,13 +63,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let addresses = config.peer_addresses.iter().map(|address| address.to_string().parse()).collect::<Result<_, _>>()?;
     let builder = Log::builder(Cluster::local("peers", TransportKind::Tcp, addresses), config.me);
     let log = &config.storage.into_iter().fold(builder, |builder, directory| builder.storage(directory)).start(()).wait()?;
-    let machine = &Machine(Mutex::new((Fold::default(), log.commands())));
+    let machine = &Arc::new(Machine(Mutex::new((Fold::default(), log.commands()))));
+    let applier = machine.clone();
+    let _applying = log.with_timeout(Duration::MAX).wait_for(move |_| applier.apply().is_none().then_some(()));
     // Any process takes commands. The benchmark wants one that leads.
     let leads = config.me == 0;
     std::thread::scope(|scope| {
-        if !leads {
-            scope.spawn(|| while machine.apply().is_some_and(|(_, count)| log.commands().from(count).wait().is_ok()) {});
-        }
         listener.incoming().try_for_each(|client| client.map(|client| _ = scope.spawn(move || serve(log, machine, leads, client))))
     })?;
     Ok(())
