@@ -43,10 +43,10 @@ pub enum Judging {
 /// Replays the traces of one run.
 pub fn replay_traces(entry: &Entry, traces: &[Trace], judging: Judging) -> Result<Findings, Failure> {
     let (start, replayer) = (now(), Replayer::new(&*entry.machine));
-    let clock = || start.elapsed();
+    let clock = || start.elapsed().as_nanos() as u64;
     let replayer = match judging {
         Judging::Never => replayer,
-        Judging::Sampled => replayer.with_claims(Budget::timed(TIME_PER_CLAIM, &clock)),
+        Judging::Sampled => replayer.with_claims(Budget::timed(TIME_PER_CLAIM.as_nanos() as u64, &clock)),
         Judging::Always => replayer.with_claims(Budget::unlimited()),
     };
     entry.typed.replay(replayer, traces, entry.fingerprint).map_err(|error| Failure::usage(error.to_string()))

@@ -9,7 +9,6 @@ use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
 /// Every process counts rounds, and adds up its own requests. So the outputs differ, although a property is called `agreement`.
 const COUNTER: &str = "use heardof::prelude::*;
@@ -142,11 +141,10 @@ fn a_process_whose_recording_ends_early_is_continued() {
 fn expensive_claims_are_sampled_over_the_whole_run() {
     let here = folder("sampled");
     expect(&here, "cluster raft -n 1 --rounds 100 --keep .", 0, "nothing was violated");
-    let (machine, time) = (Native::<heardof_algorithms::Raft<u64>>::new().expect("it has a text"), Cell::new(Duration::ZERO));
+    let (machine, time) = (Native::<heardof_algorithms::Raft<u64>>::new().expect("it has a text"), Cell::new(0));
     // Each evaluation seems to take a millisecond.
-    let clock = || time.replace(time.get() + Duration::from_millis(1));
-    let replayer =
-        Replayer::new(&machine).typed::<heardof_algorithms::Raft<u64>>().with_claims(Budget::timed(Duration::from_millis(40), &clock));
+    let clock = || time.replace(time.get() + 1_000_000);
+    let replayer = Replayer::new(&machine).typed::<heardof_algorithms::Raft<u64>>().with_claims(Budget::timed(40_000_000, &clock));
     let found = replayer.run(&traces(&here, 1), machine.algorithm().fingerprint()).expect("one run");
     assert_eq!(found.replay.mismatches, []);
     // The first quarter of the budget lasts for ten evaluations at most.

@@ -7,29 +7,29 @@ use super::model::Model;
 use super::report::Claim;
 use crate::ir::{Algorithm, Boundary, Speaks, SpecKind};
 use std::fmt;
-use std::time::Duration;
 
 /// How much time a replay may spend on properties and invariants.
 #[derive(Clone, Copy)]
 pub struct Budget<'a> {
-    per_claim: Duration,
-    clock: &'a dyn Fn() -> Duration,
+    per_claim: u64,
+    clock: &'a dyn Fn() -> u64,
 }
 
 impl<'a> Budget<'a> {
     /// Every claim is evaluated in every state to which it applies.
     pub fn unlimited() -> Budget<'static> {
-        Budget { per_claim: Duration::MAX, clock: &|| Duration::ZERO }
+        Budget { per_claim: u64::MAX, clock: &|| 0 }
     }
-    /// Each claim takes about `per_claim` at most, by the monotonic `clock`. Its evaluations are spread over the whole run.
-    pub fn timed(per_claim: Duration, clock: &'a dyn Fn() -> Duration) -> Budget<'a> {
+    /// Each claim takes about `per_claim` at most, by the monotonic `clock`, both in nanoseconds. Its evaluations are spread over
+    /// the whole run.
+    pub fn timed(per_claim: u64, clock: &'a dyn Fn() -> u64) -> Budget<'a> {
         Budget { per_claim, clock }
     }
 }
 
 impl fmt::Debug for Budget<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Budget({:?})", self.per_claim)
+        write!(f, "Budget({} ns)", self.per_claim)
     }
 }
 
@@ -37,9 +37,9 @@ impl fmt::Debug for Budget<'_> {
 const ADVANCE: f64 = 0.25;
 
 /// An evaluation may have been interrupted by the scheduler. So predictions take it for at most `OUTLIER` times as long as was expected, or
-/// for `SHORT_EVALUATION` seconds if that is more.
+/// for `SHORT_EVALUATION` nanoseconds if that is more.
 const OUTLIER: f64 = 4.0;
-const SHORT_EVALUATION: f64 = 0.001;
+const SHORT_EVALUATION: f64 = 1e6;
 
 struct Account {
     claim: Claim,
@@ -49,8 +49,8 @@ struct Account {
     applies_before: Vec<bool>,
     /// Whether it is evaluated in the next state.
     is_due: bool,
-    spent: Duration,
-    /// The round and the seconds of its last evaluation.
+    spent: u64,
+    /// The round and the nanoseconds of its last evaluation.
     last: (usize, f64),
 }
 
@@ -60,8 +60,8 @@ pub(super) struct Claims<'a> {
     budget: Budget<'a>,
     /// The length of the run.
     rounds: usize,
-    /// How long it took to copy the states for the current step.
-    copying: Duration,
+    /// How many nanoseconds it took to copy the states for the current step.
+    copying: u64,
 }
 
 impl<'a> Claims<'a> {
@@ -79,19 +79,19 @@ impl<'a> Claims<'a> {
                 is_step: text.speaks == Speaks::Step,
                 applies_before: algorithm.rounds.iter().enumerate().map(applies).collect(),
                 is_due: false,
-                spent: Duration::ZERO,
+                spent: 0,
                 last: (0, 0.0),
             }
         });
-        Claims { accounts: accounts.collect(), budget, rounds, copying: Duration::ZERO }
+        Claims { accounts: accounts.collect(), budget, rounds, copying: 0 }
     }
 
     /// Selects the claims for the state after `round` rounds, while `model` is still in the state before.
     pub(super) fn select(&mut self, model: &mut dyn Model, round: usize) {
         let released = ADVANCE + (1.0 - ADVANCE) * round as f64 / self.rounds.max(1) as f64;
-        let budget = self.budget.per_claim.as_secs_f64();
+        let budget = self.budget.per_claim as f64;
         for account in &mut self.accounts {
-            let (expected, spent) = (account.expected(round), account.spent.as_secs_f64());
+            let (expected, spent) = (account.expected(round), account.spent as f64);
             // A claim that has used its advance early is still evaluated each time the run has doubled, while one evaluation is affordable.
             let is_overdue = round >= 2 * account.last.0 && expected <= budget * ADVANCE;
             account.is_due = account.applies(round) && (spent + expected <= budget * released || is_overdue);
@@ -112,9 +112,9 @@ impl<'a> Claims<'a> {
             }
             let start = (self.budget.clock)();
             let holds = model.holds(account.spec);
-            let copying = if account.is_step { self.copying } else { Duration::ZERO };
+            let copying = if account.is_step { self.copying } else { 0 };
             let duration = (self.budget.clock)().saturating_sub(start) + copying;
-            account.last = (round, duration.as_secs_f64().min((account.expected(round) * OUTLIER).max(SHORT_EVALUATION)));
+            account.last = (round, (duration as f64).min((account.expected(round) * OUTLIER).max(SHORT_EVALUATION)));
             account.spent += duration;
             account.claim.evaluated += 1;
             if holds != Ok(true) {
@@ -129,7 +129,7 @@ impl<'a> Claims<'a> {
 }
 
 impl Account {
-    /// The seconds of an evaluation after `round` rounds. States grow with the rounds at most, and few claims are worse than quadratic.
+    /// The nanoseconds of an evaluation after `round` rounds. States grow with the rounds at most, and few claims are worse than quadratic.
     fn expected(&self, round: usize) -> f64 {
         self.last.1 * ((round + 1) as f64 / (self.last.0 + 1) as f64).powi(2)
     }
