@@ -94,6 +94,7 @@ type Examined = (Findings, Coverage);
 
 /// The oracle for an algorithm.
 pub struct Oracle<P: Process> {
+    /// The properties, or the invariants if there are none.
     pub(crate) properties: Vec<Spec<P>>,
     /// Those that can be asked of what applications are told.
     pub(crate) told: Vec<Spec<P>>,
@@ -121,6 +122,7 @@ impl<P: Specified> Default for Oracle<P> {
     fn default() -> Oracle<P> {
         let of = |wanted: SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
         let (properties, safety, enforces) = (of(SpecKind::Property), of(SpecKind::Safety), (0..P::Rounds::len()).all(may_block::<P>));
+        let properties = if properties.is_empty() { Spec::of(&|kind| matches!(kind, SpecKind::Invariant(_))) } else { properties };
         let liveness = Spec::of(&|kind| matches!(kind, SpecKind::Liveness { .. }));
         let stages = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Progress { .. }));
         let stage = |most: usize, spec: &Spec<P>| if let SpecKind::Progress { stage, .. } = spec.kind { most.max(stage) } else { most };

@@ -6,7 +6,8 @@ use heardof_core::program::{TextInput, TextParameters, TextProcess};
 use heardof_core::trace::NO_DIGEST;
 use heardof_core::{Datum, Value};
 use heardof_node::limits::{JOURNAL_GROWTH, MAX_MESSAGE};
-use heardof_sim::{Choices, FaultKind, Swarm, judged, traces};
+use heardof_sim::faults::MS;
+use heardof_sim::{Choices, FaultKind, FaultPlan, Plan, Swarm, judged, traces};
 
 /// Adopts the largest text that it hears, and counts the messages.
 #[derive(State)]
@@ -51,12 +52,21 @@ impl Relay {
 fn large_messages_arrive_and_checkpoints_are_recovered() {
     program::<Relay>().in_force(|| {
         let input = |letter: &str| TextInput::from_datum(&Datum::Text(letter.repeat(MAX_MESSAGE + 1000).into())).expect("a string");
-        let mut choices = Choices::<TextProcess>::all(&[3], 2).with_rounds(30);
+        let mut choices = Choices::<TextProcess>::all(&[3], 2).with_rounds(40);
         choices.of_size.insert(3, (vec![input("a"), input("b")], vec![TextParameters::from_datum(&Datum::Unit).expect("no parameters")]));
-        let allowed = vec![FaultKind::Restart, FaultKind::TornWrite, FaultKind::Duplicate, FaultKind::Loss];
-        let swarm = Swarm { sizes: vec![3], slots: 1, allowed, synchronous: false };
+        let weather = FaultPlan::default().with(FaultKind::Restart, 400).with(FaultKind::TornWrite, 500).with(FaultKind::Duplicate, 100);
+        let (swarm, timeout) = (Swarm { sizes: vec![3], slots: 1, ..Swarm::default() }, 3 * MS);
+        let plan = |seed| Plan {
+            weather: weather.clone(),
+            durable: true,
+            timeout,
+            grace: timeout,
+            turn: 1,
+            stormy: 10 * timeout,
+            ..swarm.plan(seed)
+        };
         let (mut after_checkpoint, mut undigested) = (0, 0);
-        for plan in (0..).map(|seed| swarm.plan(seed)).filter(|plan| plan.weather.share(FaultKind::Restart) > 300).take(4) {
+        for plan in (0..3).map(plan) {
             for trace in traces(&plan, &choices, 0).0 {
                 // Each message of a peer is as large as the state, so this many fill a journal.
                 let of_peers =

@@ -16,8 +16,8 @@ use heardof_sim::{Choices, Failure, FaultKind, Plan, Swarm, What, campaign};
 /// How runs with these faults fail, in the order of [`What`].
 fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
     let swarm = Swarm { allowed: allowed.to_vec(), ..Swarm::default() };
-    let tally =
-        program::<P>().in_force(|| campaign(&swarm, &Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text(), 0..200, 1, &|_| true));
+    let tally = program::<P>()
+        .in_force(|| campaign(&swarm, &Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text().with_rounds(4), 0..200, 1, &|_| true));
     assert!(allowed.iter().all(|kind| tally.fired.times(*kind) > 0), "a fault that never fires shows nothing");
     assert_eq!(tally.failed.is_empty(), tally.first.is_empty());
     tally.failed.into_keys().collect()

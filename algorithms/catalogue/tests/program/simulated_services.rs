@@ -44,7 +44,7 @@ const ENDS_LATE: &str = "#[termination] pub fn ends(s: &System<Self>) -> bool { 
 
 #[test]
 fn an_algorithm_is_judged_by_its_specification_and_by_what_was_tested() {
-    let table: [(&str, &[&str], &str, i32, &str); 18] = [
+    let table: [(&str, &[&str], &str, i32, &str); 20] = [
         (READS, &[NEVER], "", 1, "still fails with n = 3, 1 instances, bursts of 1 requests"),
         (READS, &[NEVER], "--rounds 7", 1, " --instances 2 --rounds 7 --faults none"),
         (READS, &[TRUE], "", 0, "2 long-lived instances (the first for 100 rounds)"),
@@ -53,7 +53,7 @@ fn an_algorithm_is_judged_by_its_specification_and_by_what_was_tested() {
         ("p.rounds > 150 && ctx.request().is_none()", &[NEVER], "--rounds 160", 1, "`never` does not hold after 15"),
         ("p.rounds > 150 && ctx.request().is_none()", &[NEVER], "", 3, "UNDECIDED: the algorithm never read a request"),
         (READS, &[], "", 3, "UNDECIDED: there is no `#[property]`"),
-        (READS, &[NEVER, IMPOSSIBLE], "", 3, "UNDECIDED: the simulated network never gave the assumed `impossible`"),
+        (READS, &[NEVER, IMPOSSIBLE], "", 3, "UNDECIDED: every run violated an assumption (`impossible`)"),
         (READS, &[NEVER, IMPOSSIBLE], "--json", 3, "\"requests_read\": 0"),
         ("ctx.request().is_some() || p.rounds == 5", &[NEVER, FIVE_ROUNDS], "", 1, "`never` does not hold"),
         ("(ctx.request().is_some() && false) || p.rounds == 6", &[NEVER, FIVE_ROUNDS], "", 0, "assumptions violated: `early` in 4 runs"),
@@ -61,6 +61,20 @@ fn an_algorithm_is_judged_by_its_specification_and_by_what_was_tested() {
         ("false", &[FINAL, BOUND, ENDS_LATE], "", 1, "`#[termination]` does not hold after as many good phases"),
         (READS, &[BOUND, ENDS_LATE], "", 1, "`#[termination]` does not hold after as many good phases"),
         ("false", &[FINAL, ENDS_LATE], "", 0, "left to check: ends"),
+        (
+            READS,
+            &["#[invariant] pub fn unset(s: &System<Self>) -> bool { s.forall(|i| s[i].set.is_none()) }"],
+            "",
+            1,
+            "`unset` does not hold",
+        ),
+        (
+            READS,
+            &["#[invariant] pub fn no_false(s: &System<Self>) -> bool { s.forall(|i| s[i].set != Some(false)) }"],
+            "",
+            0,
+            "no run fails",
+        ),
         (READS, &[ENDS], "", 0, "in 4 runs the termination property held"),
         (READS, &[ENDS_LATE], "", 3, "no run reached a `#[termination]`"),
     ];

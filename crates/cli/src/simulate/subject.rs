@@ -22,6 +22,7 @@ pub struct Subject<'a> {
     /// The algorithm with the length that `--rounds` gives.
     with_rounds: Option<Box<dyn Typed>>,
     reads_requests: bool,
+    /// Whether it has a property, or else an invariant, which then takes its place.
     has_properties: bool,
     has_termination: bool,
     /// Whether the survivors have to decide.
@@ -71,11 +72,11 @@ impl fmt::Display for Untested {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Untested::NoRound => f.write_str("no process completed a round, so nothing was tested"),
-            Untested::NoClaim => {
-                f.write_str("there is no `#[property]`, and no run reached a `#[termination]`, so only the replay was tested")
-            }
+            Untested::NoClaim => f.write_str(
+                "there is no `#[property]` or `#[invariant]`, and no run reached a `#[termination]`, so only the replay was tested",
+            ),
             Untested::Discarded(names) => {
-                write!(f, "the simulated network never gave the assumed `{}`, so only the replay was tested", names.join("`, `"))
+                write!(f, "every run violated an assumption (`{}`), so only the replay was tested", names.join("`, `"))
             }
             Untested::NoRequest => f.write_str("the algorithm never read a request, so its handling of requests was not tested"),
         }
@@ -98,7 +99,7 @@ impl<'a> Subject<'a> {
             rounds: rounds.unwrap_or(DEFAULT_ROUNDS),
             with_rounds,
             reads_requests: reads_requests(a),
-            has_properties: has(&|kind| *kind == SpecKind::Property),
+            has_properties: has(&|kind| matches!(kind, SpecKind::Property | SpecKind::Invariant(_))),
             has_termination: has(&|kind| *kind == SpecKind::Termination),
             promises_outputs,
             has_bound,

@@ -12,8 +12,9 @@
 
 use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::{Boundary, SpecKind};
 use heardof_core::lockstep::{Choice, step_seeded};
-use heardof_core::process::{Faults, Process};
+use heardof_core::process::{Faults, Process, Rounds};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::NO_DIGEST;
 use heardof_core::value::digest;
@@ -58,7 +59,7 @@ impl<P: Specified> Oracle<P> {
 
     /// Adds the properties that do not hold of a state, and of the step that led to it.
     pub(super) fn properties_of(&self, old: Option<&System<P>>, now: &System<P>, broken: &mut Vec<(&'static str, usize)>) {
-        for property in &self.properties {
+        for property in self.properties.iter().filter(|property| is_due::<P>(&property.kind, now.round())) {
             let holds = is_true(|| property.run.of_state(old, now).unwrap_or(true));
             if !holds && broken.iter().all(|(name, _)| *name != property.name) {
                 broken.push((property.name, now.round()));
@@ -85,6 +86,15 @@ impl<P: Specified> Oracle<P> {
             (choice, heard)
         })
         .find(|(_, heard)| self.safety.iter().all(|predicate| is_true(|| allows(predicate, system, before, heard))))
+    }
+}
+
+/// Whether a claim has to hold after so many rounds.
+fn is_due<P: Process>(kind: &SpecKind, rounds: usize) -> bool {
+    match kind {
+        SpecKind::Invariant(Boundary::Phase) => rounds.is_multiple_of(P::Rounds::len()),
+        SpecKind::Invariant(Boundary::Before(names)) => names.iter().any(|name| name == P::Rounds::names()[rounds % P::Rounds::len()]),
+        _ => true,
     }
 }
 
