@@ -18,9 +18,7 @@ use heardof_core::{Pid, Process};
 use heardof_node::{InstanceId, LongLived};
 
 /// The phases of a short instance.
-const SHORT_PHASES: usize = 8;
-/// Its rounds, if that is longer.
-const SHORT_ROUNDS: usize = 12;
+const SHORT_PHASES: usize = 12;
 
 /// In a plan with loss, one instance in this many has the other faults too.
 const ALL_FAULTS_EVERY: usize = 5;
@@ -42,7 +40,7 @@ pub(super) fn run<P: Process>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>,
         let mut world = World::new(&plan, service::members::<P>(&plan, inputs, &task.parameters, settings, setup.requests));
         world.machines.iter_mut().for_each(|machine| machine.durability = Some(Durability::default()));
         if instance > 0 {
-            world.serve(setup.rounds.min(SHORT_ROUNDS.max(SHORT_PHASES * phase)));
+            world.serve(setup.rounds.min(SHORT_PHASES * phase));
         } else {
             world.serve(setup.rounds);
             world.resume(CALM_PHASES * phase, (0..phase).any(may_block::<P>));
