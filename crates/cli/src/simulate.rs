@@ -80,15 +80,20 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     if args.json {
         println!("{}", json(verdict, seconds, json!({ "algorithms": results })));
     } else if entries.len() > 1 {
-        let said = match verdict {
-            Verdict::Holds => "no run fails",
-            Verdict::Violated => "RUNS FAIL",
-            Verdict::Undecided => "UNDECIDED",
-        };
-        let (each, total) = (grouped((total / count.max(1)).into()), grouped(total.into()));
-        println!("{} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)", entries.len());
+        print_total(entries.len(), verdict, total, count, seconds);
     }
     Ok(verdict)
+}
+
+/// The last line of a simulation of several algorithms.
+fn print_total(algorithms: usize, verdict: Verdict, process_rounds: u64, runs: u64, seconds: f64) {
+    let said = match verdict {
+        Verdict::Holds => "no run fails",
+        Verdict::Violated => "RUNS FAIL",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    let (each, total) = (grouped((process_rounds / runs.max(1)).into()), grouped(process_rounds.into()));
+    println!("{algorithms} algorithms, {total} process-rounds replayed, {each} per run: {said} ({seconds:.2} s)");
 }
 
 /// Refuses an algorithm whose inputs or parameters are too many to draw from.
