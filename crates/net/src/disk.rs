@@ -8,11 +8,14 @@
 //! is written, synced and renamed over the old one. If there is no space for that, the old file stays in use. A journal that has
 //! only gained keys has nothing to drop, and is left alone.
 
+mod mark;
+
 use crate::lock::owner_only;
 use crate::{FileLock, NetError};
 use heardof_core::Pid;
 use heardof_node::InstanceId;
-use heardof_node::storage::{self, Entry, Log, Owner};
+use heardof_node::storage::{self, Entry, Log, Owner, Refusal};
+use mark::Mark;
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -66,12 +69,20 @@ pub(crate) struct Disk {
     /// How long it is when it is written anew.
     anew_at: u64,
     keys: Keys,
+    mark: Option<Mark>,
     /// The instances and rounds that wait for the batch being filled.
     waits: Vec<(InstanceId, u64)>,
     /// A batch that did not fit on the disk, with its waiting instances and the time of the retry.
     stuck: Option<Stuck>,
     /// How often it was full.
     pub(crate) full: u64,
+}
+
+/// Whether a log that has lost whole batches at its end is noticed. That takes one more file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Truncation {
+    Unnoticed,
+    Refused,
 }
 
 /// Whether compaction can shorten the log.
@@ -113,7 +124,7 @@ impl Disk {
     ///
     /// # Errors
     /// If it cannot be read or written, another process uses it, or it cannot be trusted: then the process must not take part.
-    pub(crate) fn open(folder: &Path, owner: &Owner) -> Result<Opened, NetError> {
+    pub(crate) fn open(folder: &Path, owner: &Owner, truncation: Truncation) -> Result<Opened, NetError> {
         let process = owner.process;
         let [path, lock] = ["log", "lock"].map(|extension| folder.join(format!("{process}.{extension}")));
         create_directory(folder, sync_directory).map_err(failed(process, folder))?;
@@ -124,6 +135,12 @@ impl Disk {
             read => read.map_err(&fail)?,
         };
         let found = storage::recover(owner, &bytes).map_err(|refusal| NetError::Refused { path: path.clone(), refusal })?;
+        let (mut mark, bound) = (truncation == Truncation::Refused).then(|| Mark::open(&path)).transpose().map_err(&fail)?.unzip();
+        if Some(found.whole as u64) < bound {
+            let refusal = Refusal::Damaged { at: found.whole, why: "the log ends here, but has been longer" };
+            return Err(NetError::Refused { path: path.clone(), refusal });
+        }
+        mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         let anew = written_anew(&path, owner, &found.entries).map_err(&fail)?;
         let full = u64::from(anew.is_none());
         let (file, log, length) = match anew {
@@ -137,7 +154,9 @@ impl Disk {
         };
         let (medium, anew_at) = (Box::new(file), long(length));
         let keys = if full == 0 { Keys::of(&found.entries) } else { Keys::Replaced };
-        let disk = Disk { process, path: path.clone(), _lock: held, medium, log, length, anew_at, keys, waits: vec![], stuck: None, full };
+        let mut disk =
+            Disk { process, path: path.clone(), _lock: held, medium, log, length, anew_at, keys, mark, waits: vec![], stuck: None, full };
+        disk.raise_mark();
         Ok(Opened { disk, entries: found.entries })
     }
 }
@@ -249,8 +268,15 @@ impl Disk {
         }
         // A sync that fails is never repeated: the system may have thrown away what it could not write, and say that all is well.
         self.medium.sync().map_err(failed(self.process, &self.path))?;
+        // The mark leaves out the last batch, so that a torn one is dropped as in a log without a mark.
+        self.raise_mark();
         self.length += batch.len() as u64;
         Ok(waits)
+    }
+
+    fn raise_mark(&mut self) {
+        // If that fails, as on a full disk, the older bound still holds.
+        let _ = self.mark.as_mut().map(|mark| mark.raise(self.length));
     }
 
     /// Whether there is no room for what waits.
@@ -272,6 +298,7 @@ impl Disk {
         let fail = failed(self.process, &self.path);
         let bytes = std::fs::read(&self.path).map_err(&fail)?;
         let found = storage::recover(owner, &bytes).map_err(|refusal| NetError::Refused { path: self.path.clone(), refusal })?;
+        self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         match written_anew(&self.path, owner, &found.entries).map_err(&fail)? {
             Some((file, log, length)) => {
                 (self.medium, self.log, self.length, self.anew_at) = (Box::new(file), log, length, long(length));

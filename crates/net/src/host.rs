@@ -11,7 +11,7 @@
 use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
-use crate::disk::{Disk, Opened};
+use crate::disk::{Disk, Opened, Truncation};
 use crate::refused::Losses;
 use crate::refused::{Greeting, Refusals, Refused};
 use crate::tls::Tls;
@@ -174,11 +174,24 @@ impl Host {
         storage: Option<&Path>,
         seed: u64,
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
+        Host::open_with(cluster, identity, storage, seed, Truncation::Unnoticed)
+    }
+
+    pub(crate) fn open_with(
+        cluster: &Cluster,
+        identity: &Identity,
+        storage: Option<&Path>,
+        seed: u64,
+        truncation: Truncation,
+    ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
         cluster.admits(storage)?;
         let Identity { header, greeting } = identity;
         let owner = Owner { cluster: header.cluster, fingerprint: header.fingerprint, process: header.sender };
-        let (disk, entries) =
-            storage.map(|folder| Disk::open(folder, &owner)).transpose()?.map(|Opened { disk, entries }| (disk, entries)).unzip();
+        let (disk, entries) = storage
+            .map(|folder| Disk::open(folder, &owner, truncation))
+            .transpose()?
+            .map(|Opened { disk, entries }| (disk, entries))
+            .unzip();
         let loss = Loss::new(cluster.loss, !seed);
         let hello = wire::hello(header, &greeting.bytes());
         let transport = Transport::open(cluster, header.sender, &hello)?;

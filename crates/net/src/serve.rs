@@ -8,6 +8,7 @@
 //! Each turn handles its input as a batch. Decisions are reported before the application proposes, new proposals share frames with those
 //! decisions, and all records share one sync. So the busier a node is, the less a decision costs.
 
+use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile, nanos};
 use crate::{Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
 use heardof_core::Pid;
@@ -76,7 +77,7 @@ pub struct Extensions {
     pub long_lived: Option<LongLived>,
     /// The file for the recording of a long-lived node, and its header. After a restart the recording continues.
     pub recording: Option<(PathBuf, Header)>,
-    /// See [`Node::check_amnesia`].
+    /// See [`Node::check_amnesia`]. A log that was truncated is then refused, too.
     pub checks_amnesia: bool,
     /// The opposite of [`Config::passes_on`].
     pub withholds_outputs: bool,
@@ -220,7 +221,8 @@ fn open<P: Process>(
         gather: nanos(options.gather),
     };
     let seed = options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
-    let (mut host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), seed)?;
+    let truncation = if extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed };
+    let (mut host, entries) = Host::open_with(cluster, &identity, options.storage.as_deref(), seed, truncation)?;
     let recording = extensions.recording.filter(|_| extensions.long_lived.is_some());
     let config = Config {
         timing,

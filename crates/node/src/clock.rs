@@ -1,6 +1,7 @@
 //! Round deadlines and the adaptive time-out.
 //!
-//! A round's deadline is fixed when the round is entered, so a trickle of messages never extends it. The only evidence that the time-out is
+//! A round's deadline is fixed when the round is entered, so a trickle of messages never extends it (a journal
+//! [postpones](RoundClock::postpone) it until the round's messages leave). The only evidence that the time-out is
 //! too short is a late message for a round that ended at its deadline. The time-out then grows by half, at most once per round and up to
 //! [`MAX_BACK_OFF`] times the configured value. Otherwise it shrinks by 1/32 per round. It shrinks so slowly because two processes that
 //! take turns being a round ahead may produce a late message only once in many rounds. Loss and crashes produce none, and longer rounds
@@ -108,6 +109,12 @@ impl RoundClock {
 
     pub(crate) fn expired(&self, now: u64) -> bool {
         now >= self.deadline
+    }
+
+    /// Moves the deadline to at least one time-out and `extra` after `now`.
+    pub(crate) fn postpone(&mut self, now: u64, extra: u64) {
+        self.deadline = self.deadline.max(now.saturating_add(self.timeout).saturating_add(extra));
+        self.ask_at = self.ask_at.max(self.deadline);
     }
 
     /// Whether the deadline passed at least `allowance` ago.

@@ -40,8 +40,8 @@ pub(crate) struct Journal {
     complete: usize,
     /// Where the count of its last step is, if that step is `QUIET`.
     quiet: Option<usize>,
-    /// The keys and rounds that were emitted but not confirmed.
-    unconfirmed: Vec<(InstanceId, u64)>,
+    /// The keys, rounds and lengths of the entries that were emitted but not confirmed.
+    unconfirmed: Vec<(InstanceId, u64, usize)>,
     /// The bytes since the last checkpoint, and the size of the state when it was last encoded.
     pub(crate) length: usize,
     pub(crate) state_size: usize,
@@ -119,13 +119,13 @@ impl Journal {
                 (self.last_key, (self.first_round, std::mem::take(&mut self.entry)))
             }
         };
-        self.unconfirmed.push((key, round));
+        self.unconfirmed.push((key, round, bytes.len()));
         Some((key, Output::Persist { round, bytes }))
     }
 
-    /// Returns false if that entry was not waiting.
-    pub(crate) fn confirm(&mut self, key: InstanceId, round: u64) -> bool {
-        let position = self.unconfirmed.iter().position(|entry| *entry == (key, round));
-        position.map(|position| self.unconfirmed.remove(position)).is_some()
+    /// Returns the length of that entry, if it was waiting.
+    pub(crate) fn confirm(&mut self, key: InstanceId, round: u64) -> Option<usize> {
+        let position = self.unconfirmed.iter().position(|entry| (entry.0, entry.1) == (key, round))?;
+        Some(self.unconfirmed.remove(position).2)
     }
 }

@@ -15,8 +15,18 @@ use std::sync::Arc;
 const FRAGMENT: usize = MAX_MESSAGE - FRAGMENT_HEADER;
 /// The bytes that are sent without waiting for the receiver.
 pub(crate) const WINDOW: usize = 32 * FRAGMENT;
-/// The assumed time to encode one byte, in nanoseconds: 50 MB/s.
-const NANOS_PER_BYTE: u64 = 20;
+/// The assumed time that a busy process needs to encode, decode or persist one byte, in nanoseconds: 10 MB/s.
+const NANOS_PER_BYTE: u64 = 100;
+
+/// The time that a peer may need for a value, in nanoseconds. It is capped, because it also delays the reaction to a crash.
+fn handling(bytes: usize) -> u64 {
+    (bytes as u64 * NANOS_PER_BYTE).min(6 * TRANSFER_STALL)
+}
+
+/// When a transfer that has made progress now counts as stalled. The peer may be persisting a value of the same size.
+fn expiry(now: u64, bytes: usize) -> u64 {
+    now.saturating_add(TRANSFER_STALL + handling(bytes))
+}
 
 /// The fragments of the window that begins at `offset`.
 pub(crate) fn window(kind: SectionKind, message: &[u8], offset: usize) -> impl Iterator<Item = Fragment<'_>> {
@@ -58,7 +68,7 @@ impl Outgoing {
     /// The message of which the receiver wants the window at `offset`.
     pub(crate) fn more(&mut self, now: u64, key: (Pid, InstanceId, u64), offset: usize) -> Option<(SectionKind, Arc<Vec<u8>>)> {
         let upload = self.uploads.get_mut(&key)?;
-        (upload.expires, upload.is_moving) = (Some(now.saturating_add(TRANSFER_STALL)), true);
+        (upload.expires, upload.is_moving) = (Some(expiry(now, upload.message.len())), true);
         let (kind, message) = (upload.kind, upload.message.clone());
         if offset.saturating_add(WINDOW) >= message.len() {
             self.uploads.remove(&key);
@@ -67,11 +77,7 @@ impl Outgoing {
     }
 
     pub(crate) fn expire(&mut self, now: u64) {
-        self.uploads.retain(|_, upload| {
-            // `now` was read before the message was encoded.
-            let encoding = upload.message.len() as u64 * NANOS_PER_BYTE;
-            now < *upload.expires.get_or_insert(now.saturating_add(TRANSFER_STALL + encoding))
-        });
+        self.uploads.retain(|_, upload| now < *upload.expires.get_or_insert(expiry(now, upload.message.len())));
     }
 
     /// Whether a peer is receiving a message of this instance.
@@ -84,7 +90,7 @@ impl Outgoing {
 #[derive(Debug)]
 pub(crate) struct Incoming {
     of: Vec<BTreeMap<(InstanceId, u64), Download>>,
-    /// How much longer rounds wait, and until when, after a large message came too late.
+    /// How much longer rounds wait because large values are around, and until when.
     allowance: (u64, u64),
 }
 
@@ -128,7 +134,7 @@ impl Incoming {
             |download: &&mut Download| (download.kind, download.total, download.bytes.len()) == (kind, total, fragment.offset as usize);
         let Some(download) = downloads.get_mut(&key).filter(fits) else { return Received::Dropped };
         download.bytes.extend_from_slice(fragment.bytes);
-        download.expires = now.saturating_add(TRANSFER_STALL);
+        download.expires = expiry(now, total);
         match download.bytes.len() {
             length if length >= total => {
                 let whole = downloads.remove(&key).filter(|_| length == total);
@@ -139,19 +145,21 @@ impl Incoming {
         }
     }
 
-    /// Drops a message whose round is over. Its sender may have needed longer than the time-out to encode it, so rounds wait longer for a
-    /// while.
-    pub(crate) fn too_late(&mut self, now: u64, from: Pid, instance: InstanceId, round: u64, total: u32) {
+    /// Drops a message whose round is over.
+    pub(crate) fn discard(&mut self, from: Pid, instance: InstanceId, round: u64) {
         self.of[from.index()].remove(&(instance, round));
-        if (WINDOW + 1..=MAX_LARGE_MESSAGE).contains(&(total as usize)) {
-            let encoding = u64::from(total) * NANOS_PER_BYTE;
-            self.allowance = (encoding, now.saturating_add(TRANSFER_STALL + 8 * encoding));
-        }
     }
 
-    /// Ends the longer waits: a large message has come in time.
-    pub(crate) fn in_time(&mut self) {
-        self.allowance = (0, 0);
+    /// Makes rounds wait longer for a while, because the peers have to handle a value of this size too. Otherwise they would time out, and
+    /// the retries would add to the load.
+    pub(crate) fn allow_for(&mut self, now: u64, bytes: usize) {
+        if (MAX_MESSAGE..=MAX_LARGE_MESSAGE).contains(&bytes) {
+            let handling = handling(bytes);
+            let until = now.saturating_add(TRANSFER_STALL + 2 * handling);
+            if handling >= self.allowance(now) {
+                self.allowance = (handling, until);
+            }
+        }
     }
 
     /// How long a round waits beyond its deadline.
@@ -196,6 +204,6 @@ mod tests {
         let mut receive = |now, instance| incoming.receive(now, Pid::new(1), instance, 0, first);
         let limit = MAX_TRANSFERS_PER_PEER as u64;
         assert!((0..limit).all(|instance| receive(0, instance) == Received::Partial));
-        assert_eq!([receive(0, limit), receive(TRANSFER_STALL, limit)], [Received::Dropped, Received::Partial]);
+        assert_eq!([receive(0, limit), receive(2 * TRANSFER_STALL, limit)], [Received::Dropped, Received::Partial]);
     }
 }

@@ -61,7 +61,8 @@ pub const MAX_LARGE_MESSAGE: usize = 1 << 30;
 /// How many large messages of one peer may be incomplete at once. Further ones are dropped.
 pub const MAX_TRANSFERS_PER_PEER: usize = 256;
 
-/// How long the transfer of a large message may stall, in nanoseconds, before the message counts as lost.
+/// How long the transfer of a large message may stall, in nanoseconds, before the message counts as lost. Each 10 MB add a
+/// second, up to six.
 pub const TRANSFER_STALL: u64 = 1_000_000_000;
 
 /// [`MAX_ROUNDS_AHEAD`] for a long-lived instance with benign faults, which may have been down for weeks.

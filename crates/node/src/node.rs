@@ -285,8 +285,8 @@ impl<P: Process> Node<P> {
     /// that.
     pub fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
         self.begin(now);
-        if let Some(journal) = &mut self.shared.journal {
-            return journal.confirm(instance, round);
+        if self.shared.journal.is_some() {
+            return self.confirm_journal(now, instance, round, app);
         }
         let (mut todo, mut waited) = (self.place_of(instance), false);
         self.guarded(now, app, |node, app| {

@@ -208,8 +208,7 @@ fn a_message_above_the_limit_is_lost_and_its_sender_goes_on() {
     cluster.request(0, &"x".repeat(100_000));
     assert!(cluster.node(0).poll_dropped_message() > Some(100_000) && cluster.node(0).poll_dropped_message().is_none());
     assert_eq!(recovered(0, &cluster.disks[0]).unwrap().state(0), cluster.node(0).state(0));
-    // The first term fails, because p1 waits for the vote of p0 until p2 has stopped waiting for the suffix.
-    (0..3).for_each(|_| _ = cluster.request(1, "command"));
+    cluster.request(1, "command");
     cluster.run(|cluster| cluster.applied(0) > 0);
     assert_eq!(cluster.node(0).state(0).unwrap().applied[0].command, "command");
 }

@@ -13,6 +13,10 @@ use std::sync::Arc;
 /// A batch is closed when it has this many bytes.
 pub const MAX_BATCH: usize = 1 << 20;
 
+/// A batch of more bytes is not repeated blindly. It may be in a log already and only lack a commit, and copies would slow down the
+/// cluster further. Empty batches are offered instead, until one is in the stream.
+const REPEATED_AT_ONCE: usize = 64 << 10;
+
 pub(crate) struct Batcher {
     origin: u64,
     /// The commands that are not in the stream yet, and the number of the first.
@@ -22,6 +26,8 @@ pub(crate) struct Batcher {
     offered: u64,
     /// The commands below this number were in a batch that the algorithm has read.
     read: u64,
+    /// A large batch was read, and the stream has had no batch of this process since.
+    is_in_doubt: bool,
     /// For each origin, the number of its next new command in the stream.
     next: BTreeMap<u64, u64>,
     /// The number of commands in the stream.
@@ -31,7 +37,8 @@ pub(crate) struct Batcher {
 
 impl Batcher {
     pub(crate) fn new(origin: u64) -> Batcher {
-        Batcher { origin, queue: VecDeque::new(), first: 0, offered: 0, read: 0, next: BTreeMap::new(), count: 0, feed: Arc::default() }
+        let (queue, next, feed) = (VecDeque::new(), BTreeMap::new(), Arc::default());
+        Batcher { origin, queue, first: 0, offered: 0, read: 0, is_in_doubt: false, next, count: 0, feed }
     }
 
     pub(crate) fn push(&mut self, command: Vec<u8>, ticket: Ticket<u64>) {
@@ -44,6 +51,9 @@ impl Batcher {
 
     /// The oldest commands as a batch.
     pub(crate) fn batch(&mut self) -> Option<(RawBatch, Attempt)> {
+        if self.is_in_doubt && self.first < self.read {
+            return Some((RawBatch::new(self.origin, self.first, std::iter::empty()), Attempt::Retry));
+        }
         let mut bytes = 0;
         let has_room = |(command, _): &&(Vec<u8>, _)| {
             let before = bytes;
@@ -63,17 +73,19 @@ impl Batcher {
     pub(crate) fn outdates(&self, batch: &RawBatch) -> bool {
         let count = (batch.end - batch.first) as usize;
         let is_full = batch.bytes().len() >= MAX_BATCH;
-        batch.first < self.first || (!is_full && self.queue.len() > count + count / 4)
+        batch.first < self.first || (!self.is_in_doubt && !is_full && self.queue.len() > count + count / 4)
     }
 
     pub(crate) fn was_read(&mut self, batch: &RawBatch) {
         self.read = self.read.max(batch.end);
+        self.is_in_doubt |= self.first < batch.end && batch.bytes().len() > REPEATED_AT_ONCE;
     }
 
     /// Takes the next batches of the stream, publishes their new commands, and then answers those of this process.
     pub(crate) fn commit(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
         let mut runs = vec![];
         for batch in batches {
+            self.is_in_doubt &= batch.origin != self.origin;
             let next = self.next.entry(batch.origin).or_default();
             if batch.first > *next {
                 let why = "the stream lacks commands that another process has seen in it: the algorithm is no replicated log";
@@ -119,5 +131,44 @@ impl Batcher {
         for (number, (_, mut ticket)) in (self.first..).zip(self.queue.drain(..)) {
             ticket.answer(Err(if number < self.offered { Error::Unknown } else { error.clone() }));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::inbox::Inbox;
+
+    fn with_command(bytes: usize) -> Batcher {
+        let (mut batcher, inbox, mut tickets) = (Batcher::new(7), Inbox::new(1), vec![]);
+        let _ = inbox.push::<u64>(bytes, None, |ticket| ticket);
+        inbox.take(&mut tickets, None);
+        batcher.push(vec![0; bytes], tickets.remove(0));
+        batcher
+    }
+
+    /// The next batch, which the algorithm reads.
+    fn attempt(batcher: &mut Batcher) -> RawBatch {
+        let (batch, _) = batcher.batch().unwrap();
+        batcher.was_read(&batch);
+        batch
+    }
+
+    #[test]
+    fn a_large_batch_is_repeated_only_after_an_empty_one_was_committed() {
+        let mut small = with_command(10);
+        assert_eq!([(); 2].map(|()| attempt(&mut small).end), [1, 1]);
+        let mut large = with_command(REPEATED_AT_ONCE);
+        let [lost, _, empty] = [(); 3].map(|()| attempt(&mut large));
+        assert_eq!((lost.end, empty.end), (1, 0));
+        large.commit(vec![empty]).unwrap();
+        assert_eq!(attempt(&mut large), lost);
+        large.commit(vec![lost.clone(), lost]).unwrap();
+        assert_eq!((large.count, large.batch()), (1, None));
+    }
+
+    #[test]
+    fn a_gap_in_the_stream_is_an_error() {
+        assert!(Batcher::new(7).commit(vec![RawBatch::new(8, 1, [&b"second"[..]].into_iter())]).is_err());
     }
 }

@@ -3,7 +3,7 @@
 use heardof_core::Pid;
 use heardof_net::Refused;
 use heardof_node::Alarm;
-use heardof_node::limits::MAX_LARGE_MESSAGE;
+use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use std::fmt;
 
 /// An event for the operator.
@@ -16,6 +16,8 @@ pub enum Event {
     Refused(Refused),
     /// The algorithm has sent a message of this many bytes, which is above the limit. It counts as lost.
     MessageDropped(usize),
+    /// The process has been in this round for seconds, far behind a peer. If `ready` blocks there, it may never continue.
+    Stranded(u64),
     /// An instance has stopped at this process.
     Alarm {
         /// Its number.
@@ -36,6 +38,10 @@ impl fmt::Display for Event {
             Event::MessageDropped(bytes) => {
                 write!(f, "dropped a message of {bytes} bytes, because the limit is {MAX_LARGE_MESSAGE}; is a peer too far behind?")
             }
+            Event::Stranded(round) => write!(
+                f,
+                "stuck in round {round}, far behind its peers: `ready` blocks, and they keep the messages of only {HISTORY_ROUNDS} such rounds"
+            ),
             Event::Alarm { instance, alarm } => write!(f, "instance {instance}: {alarm}"),
         }
     }

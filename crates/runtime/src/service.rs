@@ -7,7 +7,7 @@ use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
-use heardof_node::limits::MAX_LARGE_MESSAGE;
+use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +18,9 @@ const DEADLINE_TICK: Duration = Duration::from_millis(10);
 const CLOSING_TIME: u64 = 2_000_000_000;
 /// When a process first reports that it waits for peers, and at which intervals it repeats that, in nanoseconds.
 const WAITING_REPORTS: (u64, u64) = (1_000_000_000, 10_000_000_000);
+
+/// A process that is far behind is reported when it has not advanced for this long, in nanoseconds.
+const STRANDED: u64 = 5_000_000_000;
 
 /// The part that depends on the mode.
 pub(crate) trait Work<P: Process>: App<P> {
@@ -65,13 +68,28 @@ pub(crate) struct Worker<W, J> {
     closes_at: Option<u64>,
     expires_at: u64,
     reports_at: u64,
+    /// The round in which the process was far behind at the last look, and the time of the next look.
+    lag: (Option<u64>, u64),
 }
 
 impl<W, J> Worker<W, J> {
     pub(crate) fn new(work: W, inbox: Arc<Inbox<J>>, extensions: Extensions, on_event: Box<dyn FnMut(&Event) + Send>) -> Self {
         let (starter, failure, waker, closes_at) = (None, None, None, None);
         let reports_at = WAITING_REPORTS.0;
-        Worker { work, inbox, extensions, starter, on_event, failure, jobs: vec![], waker, closes_at, expires_at: 0, reports_at }
+        Worker {
+            work,
+            inbox,
+            extensions,
+            starter,
+            on_event,
+            failure,
+            jobs: vec![],
+            waker,
+            closes_at,
+            expires_at: 0,
+            reports_at,
+            lag: (None, 0),
+        }
     }
 
     /// Keeps the first error.
@@ -80,6 +98,18 @@ impl<W, J> Worker<W, J> {
             self.failure.get_or_insert(error);
             T::default()
         })
+    }
+
+    /// Reports what keeps the process from making progress.
+    fn report<P: Process>(&mut self, node: &mut Node<P>, now: u64) {
+        if let Some(bytes) = node.poll_dropped_message() {
+            (self.on_event)(&Event::MessageDropped(bytes));
+        }
+        if now >= self.lag.1 {
+            let round = node.round(0).filter(|_| node.rounds_behind() > HISTORY_ROUNDS as u64);
+            let (before, _) = std::mem::replace(&mut self.lag, (round, now + STRANDED));
+            round.filter(|_| round == before).into_iter().for_each(|round| (self.on_event)(&Event::Stranded(round)));
+        }
     }
 
     /// Follows the admission of a process without durable state.
@@ -139,9 +169,7 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
             let admitted = self.admit(node, now);
             self.check(admitted);
         }
-        if let Some(bytes) = node.poll_dropped_message() {
-            (self.on_event)(&Event::MessageDropped(bytes));
-        }
+        self.report(node, now);
         if now >= self.expires_at {
             self.expires_at = now + DEADLINE_TICK.as_nanos() as u64;
             self.work.expire(now);

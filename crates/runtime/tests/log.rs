@@ -3,6 +3,7 @@
 use crate::support::{Site, all, assert_says};
 use heardof::core::describe::describe;
 use heardof::core::trace::{Trace, replay};
+use heardof::core::value::encoded;
 use heardof_algorithms::Raft;
 use heardof_runtime::{Batch, Error, Runtime, TransportKind};
 use std::time::Duration;
@@ -71,6 +72,39 @@ fn a_process_that_has_lost_its_state_is_refused() {
     assert_says(site.in_memory::<Raft<Batch<String>>>(1).start(()), "has lost its state");
     assert_says(site.on_disk::<Raft<Batch<String>>>(0).start(()), "p0");
     assert_eq!(logs[0].submit("goes on".into()).wait(), Ok(1));
+}
+
+#[test]
+fn commands_that_take_longer_than_a_round_are_committed_without_copies() {
+    let mut site = Site::new("large", 3);
+    site.cluster.round_timeout = Duration::from_millis(5);
+    let logs: Vec<Log> = site.all(|id| site.on_disk(id).start(()));
+    let mut indices = site.all(|id| logs[id].submit(id.to_string().repeat(4 << 20)));
+    indices.sort();
+    assert_eq!(indices, [0, 1, 2]);
+    let mut entries = logs[0].outputs(|raft| &raft.applied);
+    let mut large = 0;
+    logs[0].submit("last".into()).wait().unwrap();
+    for _ in 0..logs[0].read(|raft| raft.applied.len()).wait().unwrap() {
+        large += usize::from(encoded(&entries.wait().unwrap().1).len() > 4 << 20);
+    }
+    assert_eq!(large, 3);
+}
+
+#[test]
+fn a_truncated_log_is_refused() {
+    let site = Site::new("truncated", 1);
+    let log: Log = site.on_disk(0).start(()).wait().unwrap();
+    (0..20).for_each(|k| _ = log.submit(k.to_string()).wait().unwrap());
+    log.close().wait().unwrap();
+    let file = site.directory.join("0/p0.log");
+    let whole = std::fs::read(&file).unwrap();
+    std::fs::write(&file, &whole[..whole.len() / 2]).unwrap();
+    assert_says(site.on_disk::<Raft<Batch<String>>>(0).start(()), "has been longer");
+    // The beginning of a batch that was never synced does no harm.
+    std::fs::write(&file, [&whole[..], b"BTCH"].concat()).unwrap();
+    let log: Log = site.on_disk(0).start(()).wait().unwrap();
+    assert_eq!(log.submit("next".into()).wait(), Ok(20));
 }
 
 #[test]

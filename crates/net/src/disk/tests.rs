@@ -76,12 +76,12 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 }
 
 fn open(folder: &Path) -> (Disk, BTreeMap<InstanceId, Entry>) {
-    let Opened { disk, entries } = Disk::open(folder, &owner()).expect("a log that can be trusted");
+    let Opened { disk, entries } = Disk::open(folder, &owner(), Truncation::Unnoticed).expect("a log that can be trusted");
     (disk, entries)
 }
 
 fn refused(folder: &Path) -> String {
-    Disk::open(folder, &owner()).err().expect("refused").to_string()
+    Disk::open(folder, &owner(), Truncation::Unnoticed).err().expect("refused").to_string()
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn what_is_durable_comes_back() {
     let mut bytes = std::fs::read(&path).expect("there");
     *bytes.last_mut().expect("a checksum") ^= 1;
     std::fs::write(&path, &bytes).expect("written");
-    let error = Disk::open(&folder, &owner()).err().expect("a flipped bit");
+    let error = Disk::open(&folder, &owner(), Truncation::Unnoticed).err().expect("a flipped bit");
     assert!(matches!(error, NetError::Refused { .. }), "{error}");
     assert_eq!(std::fs::read(&path).expect("there"), bytes, "and left as it is");
     std::fs::remove_dir_all(&folder).expect("removed");

@@ -4,7 +4,7 @@
 use super::calls::{Asks, Miss, Why};
 use super::life::Awaits;
 use super::{Instance, Turn};
-use crate::long_lived::{Attempt, Offer};
+use crate::long_lived::{Attempt, Offer, Shortcuts};
 use crate::pacing::{NextPhase, Pacing, Pass};
 use crate::shared::{Doing, Shared};
 use crate::signal::Signal;
@@ -42,6 +42,10 @@ impl<P: Process> Instance<P> {
         self.life.awaits() == Some(Awaits::Work)
     }
 
+    pub(crate) fn rounds_behind(&self) -> u64 {
+        self.lead.saturating_sub(self.round)
+    }
+
     /// Whether a peer is in a later phase.
     fn is_behind(&self) -> bool {
         self.lead >= self.round - u64::from(self.k) + P::Rounds::len() as u64
@@ -52,7 +56,7 @@ impl<P: Process> Instance<P> {
     pub(super) fn prepare(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asks> {
         if self.faulty > 0 {
             // A faulty process could claim every phase, or answer probes and nothing else.
-            pacing(turn.shared).settings.shortcuts = crate::long_lived::Shortcuts::None;
+            pacing(turn.shared).settings.shortcuts = Shortcuts::None;
         }
         if let Some(request) = self.requests().resumed.take() {
             self.ctx.ask(request);
@@ -91,6 +95,13 @@ impl<P: Process> Instance<P> {
             }
         }
         Some(asks)
+    }
+
+    /// Starts the time-out of the round, now that its messages can leave. A coordinator may wait for stragglers until its deadline, so the
+    /// others wait longer for its next message.
+    pub(crate) fn start_clock(&mut self, turn: &mut Turn<'_, P>) {
+        let is_led = pacing(turn.shared).settings.shortcuts == Shortcuts::Phases && !self.ctx.is_coordinator();
+        self.clock.postpone(turn.now, if is_led { self.clock.timeout() / 2 } else { 0 });
     }
 
     /// Tells the others not to skip the next phase of this process, if its request has to wait for that.

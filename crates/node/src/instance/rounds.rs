@@ -235,6 +235,7 @@ impl<P: Process> Instance<P> {
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
         if paced.is_some() {
             self.journal_entry(turn.shared);
+            self.start_clock(turn);
         }
         if turn.shared.config.tell {
             turn.shared.emit(self.id, Output::Entered { round: self.round });

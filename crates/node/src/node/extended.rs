@@ -111,6 +111,21 @@ impl<P: Process> Node<P> {
         self.long_lived_place().is_some_and(|place| self.instances.get(place).rests())
     }
 
+    /// By how many rounds a peer is known to be ahead of the long-lived instance.
+    pub fn rounds_behind(&self) -> u64 {
+        self.long_lived_place().map_or(0, |place| self.instances.get(place).rounds_behind())
+    }
+
+    #[inline(never)]
+    pub(super) fn confirm_journal(&mut self, now: u64, key: InstanceId, round: u64, app: &mut dyn App<P>) -> bool {
+        let Some(bytes) = self.shared.journal.as_mut().and_then(|journal| journal.confirm(key, round)) else { return false };
+        self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
+        if let Some(place) = self.long_lived_place() {
+            self.event(now, place, app, |instance, turn| instance.start_clock(turn));
+        }
+        true
+    }
+
     fn long_lived_place(&self) -> Option<u32> {
         self.shared.pacing.as_ref()?;
         self.place_of(LONG_LIVED).filter(|place| self.instances.get(*place).is_live())
@@ -195,6 +210,12 @@ impl<P: Process> Node<P> {
             None => self.round_section(now, from, section, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {
+                // The receiver may need long for the message after its last window.
+                self.shared
+                    .incoming
+                    .iter_mut()
+                    .filter(|_| offset != u32::MAX)
+                    .for_each(|incoming| incoming.allow_for(now, offset as usize + WINDOW));
                 let is_sent = self.shared.send_queues.next_window(now, from, instance, round, offset as usize);
                 self.shared.counters.lane_full += u64::from(!is_sent);
             }
@@ -224,8 +245,9 @@ impl<P: Process> Node<P> {
     fn fragment(&mut self, now: u64, from: Pid, section: &Section<'_>, fragment: Fragment<'_>, app: &mut dyn App<P>) {
         let Section { instance, round, .. } = *section;
         let is_long_message = fragment.kind == SectionKind::Message && fragment.total as usize > WINDOW;
+        self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, fragment.total as usize));
         if is_long_message && self.round(instance).is_some_and(|current| round < current) {
-            self.shared.incoming.iter_mut().for_each(|incoming| incoming.too_late(now, from, instance, round, fragment.total));
+            self.shared.incoming.iter_mut().for_each(|incoming| incoming.discard(from, instance, round));
             self.shared.counters.messages_late += 1;
             return self.shared.signal(from, instance, round, Signal::More { offset: u32::MAX });
         }
@@ -240,9 +262,6 @@ impl<P: Process> Node<P> {
         let Some(incoming) = &mut self.shared.incoming else { return };
         match incoming.receive(now, from, section.instance, section.round, fragment) {
             Received::Complete(payload) => {
-                if payload.len() > WINDOW {
-                    incoming.in_time();
-                }
                 self.round_section(now, from, &Section { kind: fragment.kind, payload: &payload, ..*section }, app);
             }
             Received::Window(offset) => self.shared.signal(from, section.instance, section.round, Signal::More { offset }),
