@@ -11,9 +11,11 @@ use crate::replay::{some_rounds, violations};
 use crate::run::assumed;
 use heardof_core::ir::lifetime::promises_outputs;
 use heardof_core::ir::transfer::of_outputs;
+use heardof_core::ir::typed::{Constructor, Typed};
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::machine::Subject;
 use heardof_core::trace::{Findings, Outside, Trace};
+use heardof_node::limits::HISTORY_ROUNDS;
 
 /// What a run shows.
 #[derive(Default)]
@@ -55,6 +57,7 @@ impl Plan<'_> {
                 let tail = ended.map(|outcome| outcome.rounds).min().unwrap_or(usize::MAX);
                 assessment.doubts.extend(broken_assumption(found, tail).map(ToString::to_string));
                 assessment.doubts.extend(self.untested(run, processes, traces, found).map(|why| format!("nothing was tested: {why}")));
+                assessment.doubts.extend(self.stranded(processes, found));
                 assessment.notes.extend(self.missed_faults(processes));
             }
             None => {
@@ -182,6 +185,19 @@ impl Plan<'_> {
             (has_outputs && !has_new_output, "no process produced an output"),
         ];
         reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
+    }
+
+    /// The survivors that `ready` blocks in a round whose messages their peers no longer have.
+    fn stranded(&self, processes: &[Process], found: &Findings) -> Vec<String> {
+        let may_block = |typed: Typed| typed.rounds.iter().any(|round| typed.constructs(&round.ready, Constructor::Block));
+        if !Typed::new(self.entry.machine.algorithm()).is_ok_and(may_block) {
+            return vec![];
+        }
+        let last = found.replay.rounds;
+        let behind = found.replay.outcomes.iter().filter(|o| !processes[o.process.index()].killed && o.end.is_none());
+        let why = format!("`ready` blocks, and peers keep the messages of only {HISTORY_ROUNDS} such rounds");
+        let behind = behind.filter(|o| o.rounds + HISTORY_ROUNDS < last);
+        behind.map(|o| format!("{} stayed in round {} of {last}: {why}", o.process, o.rounds)).collect()
     }
 
     /// The faults that were asked for, but for which the run was too short.
