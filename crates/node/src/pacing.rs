@@ -44,6 +44,8 @@ pub(crate) struct NextPhase {
     pub(crate) coordinator: Pid,
     /// A peer is in a later phase.
     pub(crate) is_over: bool,
+    /// How much longer an idle process rests, because a peer may be busy with a large request for this phase.
+    pub(crate) allowance: u64,
 }
 
 #[derive(Debug)]
@@ -64,8 +66,8 @@ pub(crate) struct Pacing {
     /// How many further phases each coordinator gets its turn, because a round has ended at its deadline. A stale Raft candidate, for
     /// example, catches up only in the term of another.
     turns: usize,
-    /// When the rest ends.
-    pub(crate) wake_at: u64,
+    /// When the pause ends.
+    wake_at: u64,
     probe_at: u64,
     pub(crate) offer: Offer,
     attempt: Attempt,
@@ -112,7 +114,7 @@ impl Pacing {
             Pass::Skip
         } else if next.is_over || self.entered >= Some(next.first_round) {
             Pass::Join
-        } else if self.settings.rests && !hurries && now < self.wake_at {
+        } else if self.settings.rests && !hurries && now < self.rests_until(next.allowance) {
             Pass::Rest
         } else if self.skipped < self.trust.len() && self.is_useless(next) {
             self.skipped += 1;
@@ -124,6 +126,11 @@ impl Pacing {
             self.idle_phases = self.idle_phases.saturating_add(1);
             (self.skipped, self.turns) = (0, self.turns.saturating_sub(1));
         }
+    }
+
+    /// When the rest ends.
+    pub(crate) fn rests_until(&self, allowance: u64) -> u64 {
+        self.wake_at.saturating_add(if self.offer == Offer::Waiting { 0 } else { allowance })
     }
 
     fn pause(&self) -> u64 {

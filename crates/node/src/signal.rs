@@ -4,6 +4,7 @@
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
 //! more      5 | offset u32
+//! busy      9 | bytes u32
 //! others    their number alone
 //! ```
 
@@ -32,6 +33,10 @@ pub(crate) enum Signal<'a> {
     NeverHeard,
     /// The answer to `Introduce`: the sender may have heard an earlier incarnation of the receiver.
     HeardBefore,
+    /// The sender is about to handle a value of this size, and may be silent meanwhile.
+    Busy {
+        bytes: u32,
+    },
 }
 
 /// A part of the payload of a section that does not fit into a frame.
@@ -58,6 +63,7 @@ impl<'a> Signal<'a> {
             Signal::Introduce => out.push(6),
             Signal::NeverHeard => out.push(7),
             Signal::HeardBefore => out.push(8),
+            Signal::Busy { bytes } => (9_u8, bytes).encode(out),
         }
     }
 
@@ -76,6 +82,7 @@ impl<'a> Signal<'a> {
             [6] => Signal::Introduce,
             [7] => Signal::NeverHeard,
             [8] => Signal::HeardBefore,
+            [9, ..] => Signal::Busy { bytes: decode_all(&payload[1..]).ok()? },
             _ => return None,
         })
     }

@@ -212,3 +212,14 @@ fn a_message_above_the_limit_is_lost_and_its_sender_goes_on() {
     cluster.run(|cluster| cluster.applied(0) > 0);
     assert_eq!(cluster.node(0).state(0).unwrap().applied[0].command, "command");
 }
+
+#[test]
+fn peers_rest_while_a_process_persists_a_request_that_it_has_announced() {
+    let mut cluster = Cluster::new();
+    cluster.node(0).announce_request(0, 50_000_000);
+    while cluster.deliver() {}
+    cluster.nodes[0] = None;
+    let round = cluster.node(1).round(0);
+    cluster.run(|cluster| cluster.node(1).round(0) > round);
+    assert!(cluster.cost.time > 5_000_000_000, "{:?}", cluster.cost);
+}

@@ -4,6 +4,7 @@
 use crate::batch::RawBatch;
 use crate::batcher::Batcher;
 use crate::inbox::{Ticket, timed_out};
+use crate::payload::Content;
 use crate::service::Work;
 use heardof_core::process::Rounds;
 use heardof_core::{Pid, Process};
@@ -14,6 +15,8 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 const INSTANCE: InstanceId = 0;
+/// A batch of more bytes is announced to the peers.
+const ANNOUNCED: usize = 256 << 10;
 
 pub enum Job<P: Process> {
     Request(P::Request, Ticket<()>),
@@ -57,6 +60,8 @@ enum Slot {
     Free,
     Request(Ticket<()>),
     Batch(RawBatch),
+    /// A large batch, which the node gets once its announcement has left.
+    Announced(RawBatch, Attempt),
 }
 
 pub(crate) struct Driver<P: Process> {
@@ -118,6 +123,12 @@ impl<P: Process> Driver<P> {
         } else if let Some(Wrap(wrap)) = self.wrap
             && let Some((batch, attempt)) = self.batcher.batch()
         {
+            if batch.bytes().len() > ANNOUNCED {
+                node.handle_offer(now, None, Attempt::Retry, &mut NoApp);
+                node.announce_request(now, batch.bytes().len());
+                self.slot = Slot::Announced(batch, attempt);
+                return true;
+            }
             self.slot = Slot::Batch(batch.clone());
             (wrap(batch), attempt)
         } else {
@@ -187,6 +198,13 @@ impl<P: Process> Work<P> for Driver<P> {
             self.abort_requests(&Error::Refused("the algorithm has halted".into()));
         }
         Ok(matches!(self.slot, Slot::Free) && self.offer(node, now))
+    }
+
+    fn sent(&mut self, node: &mut Node<P>, now: u64) -> bool {
+        let (Slot::Announced(batch, attempt), Some(Wrap(wrap))) = (&self.slot, &self.wrap) else { return false };
+        node.handle_offer(now, Some(wrap(batch.clone())), *attempt, &mut NoApp);
+        self.slot = Slot::Batch(batch.clone());
+        true
     }
 
     fn expire(&mut self, now: u64) {

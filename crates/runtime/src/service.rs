@@ -30,6 +30,10 @@ pub(crate) trait Work<P: Process>: App<P> {
     fn accept(&mut self, job: Self::Job, node: &mut Node<P>, now: u64);
     /// Answers what is durable, and passes on what waits. Returns whether the node has got new work.
     fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error>;
+    /// Called when the queued frames have left. Returns whether the node has got new work.
+    fn sent(&mut self, _node: &mut Node<P>, _now: u64) -> bool {
+        false
+    }
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
@@ -187,7 +191,13 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
 
     /// The disk has had its turn, so more may be durable now.
     fn sync(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, NetError> {
-        let advanced = if self.failure.is_none() { self.work.advance(node, now) } else { Ok(false) };
+        let advanced = if self.failure.is_some() {
+            Ok(false)
+        } else if self.work.sent(node, now) {
+            Ok(true)
+        } else {
+            self.work.advance(node, now)
+        };
         self.inbox.announce_room();
         Ok(self.check(advanced))
     }

@@ -66,14 +66,15 @@ impl<P: Process> Instance<P> {
             self.checkpoint(turn.shared);
         }
         self.advance_context(turn);
+        let allowance = turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now));
         if self.k == 0 {
-            let next = NextPhase { first_round: self.round, coordinator: self.ctx.coordinator(), is_over: self.is_behind() };
+            let next = NextPhase { first_round: self.round, coordinator: self.ctx.coordinator(), is_over: self.is_behind(), allowance };
             pacing(turn.shared).begin(turn.now, &next);
         }
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
                 self.life.wait_for(Awaits::Work);
-                self.extra.get_or_insert_default().wake_at = pacing(turn.shared).wake_at;
+                self.extra.get_or_insert_default().wake_at = pacing(turn.shared).rests_until(allowance);
                 return None;
             }
             Pass::Skip => return Some(Asks::Muted),
@@ -186,7 +187,9 @@ impl<P: Process> Instance<P> {
         }
         pacing(shared).peer_entered(section.round);
         // A resting instance sends nothing else from which the peer could learn that it is behind.
-        if self.rests() && section.round + P::Rounds::len() as u64 <= self.round {
+        // Late messages of the last phase are normal, but a `Pull` shows that its sender still waits.
+        let lag = if section.kind == SectionKind::Pull { 1 } else { P::Rounds::len() as u64 };
+        if self.rests() && section.round + lag <= self.round {
             shared.signal(from, self.id, self.round, Signal::Position);
         }
     }

@@ -96,6 +96,14 @@ impl<P: Process> Node<P> {
         });
     }
 
+    /// Asks the peers for patience, because a request of this size is coming. Let the frames leave before the offer: persisting the request
+    /// may take longer than the peers would wait.
+    pub fn announce_request(&mut self, now: u64, bytes: usize) {
+        self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes));
+        let busy = Signal::Busy { bytes: bytes.try_into().unwrap_or(u32::MAX) };
+        self.shared.others().for_each(|q| self.shared.signal(q, LONG_LIVED, 0, busy));
+    }
+
     /// What became of the last request of [`handle_offer`](Node::handle_offer).
     pub fn offer(&self) -> Offer {
         self.shared.pacing.as_ref().map_or(Offer::Empty, |pacing| pacing.offer)
@@ -219,6 +227,7 @@ impl<P: Process> Node<P> {
                 let is_sent = self.shared.send_queues.next_window(now, from, instance, round, offset as usize);
                 self.shared.counters.lane_full += u64::from(!is_sent);
             }
+            Some(Signal::Busy { bytes }) => self.shared.incoming.iter_mut().for_each(|incoming| incoming.allow_for(now, bytes as usize)),
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.
