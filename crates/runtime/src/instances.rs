@@ -92,7 +92,8 @@ impl<P: Process> Work<P> for Driver<P> {
         ticket.is_overdue(now);
         self.waiting.entry(instance).or_default().push(ticket);
         match node.handle_propose(now, instance, self.parameters.clone(), input, self) {
-            Ok(()) | Err(ProposeError::Known { .. }) => {}
+            Ok(()) => node.invite(instance),
+            Err(ProposeError::Known { .. }) => {}
             Err(error) => self.answer(instance, || Err(Error::Refused(error.to_string()))),
         }
     }

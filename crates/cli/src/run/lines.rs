@@ -49,6 +49,10 @@ fn read(input: &mut dyn BufRead, sort: &Sort, reader: Reader, longest: u64, take
 }
 
 fn parse(line: &[u8], sort: &Sort, reader: Reader) -> Result<Datum, String> {
+    if line.starts_with(b"\xff\xfe") || line.starts_with(b"\xfe\xff") {
+        return Err("expected UTF-8, found UTF-16".into());
+    }
+    let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
     let json = serde_json::from_slice(line).map_err(|error| format!("invalid JSON: {}", error.to_string().replace(" line 1 ", " ")))?;
     reader.read(&json, sort).map_err(|error| error.to_string())
 }
@@ -59,7 +63,7 @@ mod tests {
 
     #[test]
     fn a_bad_line_is_named_and_the_next_one_is_read() {
-        let mut input = &b"7\r\n\n{x\n\xff\n1234567890\n-1\n8"[..];
+        let mut input = &b"\xef\xbb\xbf7\r\n\n{x\n\xff\n1234567890\n-1\n\xff\xfe7\0\n8"[..];
         let mut found = vec![];
         read(&mut input, &Sort::Nat, Reader { n: 1 }, 8, &mut |line| {
             found.push(format!("{}: {}", line.number, line.request.map_or_else(|why| why, |request| request.to_string())));
@@ -71,7 +75,8 @@ mod tests {
             "4: invalid JSON: expected value at column 1",
             "5: expected at most 8 bytes, found more",
             "6: expected a number of type usize, found -1",
-            "7: 8",
+            "7: expected UTF-8, found UTF-16",
+            "8: 8",
         ];
         assert_eq!(found, expected);
     }

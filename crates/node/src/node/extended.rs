@@ -96,6 +96,11 @@ impl<P: Process> Node<P> {
         });
     }
 
+    /// Tells the peers of an instance that this process has proposed. Its first round may send them nothing.
+    pub fn invite(&mut self, instance: InstanceId) {
+        self.shared.others().for_each(|q| self.shared.send(q, SectionKind::Ask, instance, 0, &[]));
+    }
+
     /// Asks the peers for patience, because a request of this size is coming. Let the frames leave before the offer: persisting the request
     /// may take longer than the peers would wait.
     pub fn announce_request(&mut self, now: u64, bytes: usize) {
