@@ -78,7 +78,7 @@ mod tests {
         );
         check(
             "heardof chekc a",
-            "unknown command `chekc`: expected one of list, explain, check, prove, certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo; see `heardof --help`",
+            "unknown command `chekc`: expected one of new, list, explain, check, prove, certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo; see `heardof --help`",
         );
     }
 }

@@ -79,7 +79,8 @@ fn wrong_algorithms_are_caught() {
 fn wrong_long_lived_algorithms_are_caught() {
     for name in ["abd_no_write_back", "raft_stale_candidate", "multi_paxos_any_vote"] {
         let tally = with(name, Swarm { sizes: vec![3], slots: 5, ..Swarm::default() }, 20, 2);
-        assert_eq!(tally.failed.into_keys().collect::<Vec<_>>(), [What::Property], "{name}");
+        // A log that has lost committed entries also makes Raft index beyond its end.
+        assert_eq!(tally.failed.into_keys().filter(|what| *what != What::Alarm).collect::<Vec<_>>(), [What::Property], "{name}");
     }
 }
 

@@ -185,7 +185,7 @@ impl Replay {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof bench last_voting --in-flight 1,1000 --html bench.html\n  heardof bench paxos.rs --in-flight 20\n  taskset -c 0 heardof bench slot_voting   # all processes on one core\n  \
-    heardof bench raft --lasts 5s   # long-lived: every process always has a request\n\n\
+    heardof bench raft --lasts 5s\n\n\
     Exit codes: 0 measured, and all processes decided the same; 1 they did not, or one failed; 2 usage or environment; \
     3 a long-lived algorithm made no progress"
 )]
