@@ -141,7 +141,7 @@ mod tests {
 
     fn with_command(bytes: usize) -> Batcher {
         let (mut batcher, inbox, mut tickets) = (Batcher::new(7), Inbox::new(1), vec![]);
-        let _ = inbox.push::<u64>(bytes, None, |ticket| ticket);
+        drop(inbox.push::<u64>(bytes, None, |ticket| ticket));
         inbox.take(&mut tickets, None);
         batcher.push(vec![0; bytes], tickets.remove(0));
         batcher
