@@ -236,9 +236,10 @@ impl<P: Process> Instance<P> {
     /// Enters the first round, once the node has found its peers.
     pub(crate) fn start(&mut self, turn: &mut Turn<'_, P>) {
         let asked = match self.life.awaits() {
+            Some(Awaits::Peers | Awaits::Disk) if turn.shared.pacing.is_some() => self.resume_paced(turn, false),
             Some(Awaits::Peers) => self.next(turn, false),
             // A recovered instance has read its state from the disk.
-            Some(Awaits::Disk) => self.resume(turn, false),
+            Some(Awaits::Disk) => self.resume::<false>(turn, false),
             Some(Awaits::Messages | Awaits::Turn | Awaits::Work) | None => return,
         };
         self.run(turn, asked);
@@ -253,7 +254,7 @@ impl<P: Process> Instance<P> {
                 std::mem::swap(&mut extra.unheard, &mut turn.shared.unheard);
                 extra.unheard.clear();
             }
-            let asked = self.resume(turn, by_deadline);
+            let asked = self.resume::<false>(turn, by_deadline);
             self.run(turn, asked);
         }
         waited

@@ -109,15 +109,7 @@ impl<P: Process> Enter<'_, P> {
 
     #[cold]
     #[inline(never)]
-    fn ask<M: Clone>(&mut self, outbox: &mut Outbox<M>) {
-        if self.asks == Asks::Muted {
-            let me = self.ctx.id();
-            *outbox = match std::mem::replace(outbox, Outbox::Silent) {
-                Outbox::Broadcast(message) => Outbox::To(me, message),
-                other => other.message_to(me).map_or(Outbox::Silent, |message| Outbox::To(me, message.clone())),
-            };
-            return;
-        }
+    fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
         let mut unheard = std::mem::take(&mut self.shared.unheard);
         if self.asks == Asks::Everybody {
             unheard.clear();
@@ -136,7 +128,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
 
     #[inline(always)]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
-        let mut outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
+        let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
         if R::may_block() {
             let history = &mut self.extra.get_or_insert_default().history;
             let memory = Cell::new(std::mem::take(&mut self.shared.scratch));
@@ -154,8 +146,12 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 history.pop_front();
             }
         }
+        if self.asks == Asks::Muted {
+            outbox.message_to(self.ctx.id()).into_iter().for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
+            return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
+        }
         if self.asks != Asks::Nobody {
-            self.ask(&mut outbox);
+            self.ask(&outbox);
         }
         match outbox {
             Outbox::Silent => {}

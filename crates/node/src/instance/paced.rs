@@ -166,7 +166,7 @@ impl<P: Process> Instance<P> {
 
     /// Lets a resting instance decide again.
     pub(super) fn wake(&mut self, turn: &mut Turn<'_, P>) {
-        let asked = self.resume(turn, false);
+        let asked = self.resume_paced(turn, false);
         self.run(turn, asked);
     }
 

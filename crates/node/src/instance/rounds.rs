@@ -97,10 +97,19 @@ impl<P: Process> Instance<P> {
     /// inside the loop the compiler would optimise for many.
     #[inline(never)]
     fn leave(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
-        let is_paced = turn.shared.pacing.is_some();
-        if is_paced {
-            self.journal_round(turn);
+        if turn.shared.pacing.is_some() {
+            return self.leave_paced(turn, why);
         }
+        self.update(turn, why)?;
+        self.round += 1;
+        // There are at most eight rounds in a phase.
+        self.k = if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
+        self.next(turn, why == Why::Deadline)
+    }
+
+    /// Calls `update`. `None`: the instance has stopped.
+    #[inline(always)]
+    fn update(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<()> {
         let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
         if !P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave) {
             turn.shared.counters.left_below_ready += 1;
@@ -114,23 +123,25 @@ impl<P: Process> Instance<P> {
         if turn.shared.config.tell {
             self.changes(turn.shared);
         }
-        if is_paced {
-            return self.next_paced(turn, why);
-        }
-        self.round += 1;
-        // There are at most eight rounds in a phase.
-        self.k = if usize::from(self.k) == P::Rounds::len() - 1 { 0 } else { self.k.wrapping_add(1) };
-        self.next(turn, why == Why::Deadline)
+        Some(())
     }
 
-    /// Between two rounds of a long-lived instance.
+    /// Ends a round of a long-lived instance.
     #[inline(never)]
-    fn next_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+    fn leave_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        self.journal_round(turn);
+        self.update(turn, why)?;
         self.journal_update(turn.shared);
         self.account(turn.shared, why);
         self.skip_to(self.round + 1);
         self.checkpoint(turn.shared);
-        self.resume(turn, why == Why::Deadline)
+        self.resume_paced(turn, why == Why::Deadline)
+    }
+
+    /// [`resume`](Self::resume) for a long-lived instance. `PACED` is a constant so that other instances do not pay for the difference.
+    #[inline(never)]
+    pub(super) fn resume_paced(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+        self.resume::<true>(turn, by_deadline)
     }
 
     /// Between two rounds: the state is made durable before anything is sent that depends on it.
@@ -142,7 +153,7 @@ impl<P: Process> Instance<P> {
                 turn.app.keep(self.id, self.round, &self.state);
                 return None;
             }
-            return self.resume(turn, by_deadline);
+            return self.resume::<false>(turn, by_deadline);
         }
         self.life.wait_for(Awaits::Disk);
         if by_deadline {
@@ -153,7 +164,7 @@ impl<P: Process> Instance<P> {
         if injected(Bug::SyncExpires) {
             self.clock.enter(&turn.shared.config.timing, turn.now, false, 1);
         }
-        if injected(Bug::SentBeforeSync) { self.resume(turn, by_deadline) } else { None }
+        if injected(Bug::SentBeforeSync) { self.resume::<false>(turn, by_deadline) } else { None }
     }
 
     /// Whether the application has to persist the state now: after one of `rounds`, or before a new phase.
@@ -164,7 +175,7 @@ impl<P: Process> Instance<P> {
     }
 
     #[inline(always)]
-    pub(super) fn resume(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+    pub(super) fn resume<const PACED: bool>(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
         self.life.wait_for(Awaits::Messages);
         if turn.shared.config.park
             && let Some(extra) = &mut self.extra
@@ -181,7 +192,7 @@ impl<P: Process> Instance<P> {
             // Undecided processes need its messages if outputs are not forwarded, or if processes may lie and one alone is not believed.
             if !turn.shared.passes_on::<P>() || self.faulty > 0 {
                 self.stay_to_help(turn);
-                return self.enter(turn, by_deadline);
+                return self.enter::<PACED>(turn, by_deadline);
             }
             let end = End::Retired(self.round as usize);
             // At the end of a phase the mailboxes are empty, because early messages of the next phase are stored elsewhere. But a parked
@@ -193,11 +204,11 @@ impl<P: Process> Instance<P> {
             }
             return None;
         }
-        self.enter(turn, by_deadline)
+        self.enter::<PACED>(turn, by_deadline)
     }
 
     #[inline(always)]
-    fn enter(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
+    fn enter<const PACED: bool>(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
         // Persist before send: a parked instance must not send.
         assert!(self.life.is_in_round(), "an instance enters a round when its state is durable");
         if turn.shared.run(Doing::Halted, || self.state.halted()) {
@@ -211,7 +222,7 @@ impl<P: Process> Instance<P> {
             return None;
         }
         let mut paced = None;
-        if turn.shared.pacing.is_some() {
+        if PACED {
             paced = Some(self.prepare(turn, by_deadline)?);
         } else if !turn.shared.config.park {
             self.advance_context(turn);
@@ -233,7 +244,7 @@ impl<P: Process> Instance<P> {
         let Instance { id, round, state, ctx, extra, .. } = self;
         let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks };
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
-        if paced.is_some() {
+        if PACED {
             self.journal_entry(turn.shared);
             self.start_clock(turn);
         }
