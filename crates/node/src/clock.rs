@@ -66,7 +66,7 @@ impl RoundClock {
 
     /// Starts a round at `now`. `by_deadline`: the previous round ended at its deadline. The time-out does not shrink below `patience`
     /// times the configured one.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn enter(&mut self, timing: &Timing, now: u64, by_deadline: bool, patience: u64) {
         let base = timing.round_timeout.saturating_mul(patience.clamp(1, MAX_BACK_OFF));
         if injected(Bug::TimeoutFixed) {
