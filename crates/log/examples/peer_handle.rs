@@ -1,9 +1,12 @@
 //! The same [benchmark](harness) through a handle: a thread for each client proposes typed commands and waits for their answers.
 
 mod harness;
+#[path = "harness/payload.rs"]
+mod payload;
 
-use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Payload};
+use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
 use heardof_log::{Config, Entry, Log, State};
+use payload::Payload;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 

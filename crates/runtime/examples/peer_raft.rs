@@ -3,10 +3,13 @@
 
 #[path = "../../log/examples/harness/mod.rs"]
 mod harness;
+#[path = "../../log/examples/harness/payload.rs"]
+mod payload;
 
-use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Payload};
+use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
 use heardof_algorithms::Raft;
 use heardof_runtime::{Batch, Cluster, Commands, Runtime, TransportKind};
+use payload::Payload;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};

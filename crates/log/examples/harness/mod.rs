@@ -4,27 +4,11 @@
 //! is decided and applied. The id 2^64 − 1 asks whether the replica leads, 2^64 − 3 for a digest of its state.
 
 use heardof_log::Config;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 pub const ASK_LEADER: u64 = u64::MAX;
 pub const NOT_LEADER: u64 = u64::MAX - 1;
 pub const ASK_DIGEST: u64 = u64::MAX - 2;
-
-/// Bytes that serde takes at once, not one by one.
-#[allow(dead_code, reason = "a bare replica has no typed commands")]
-pub struct Payload(pub Vec<u8>);
-
-impl Serialize for Payload {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_bytes(&self.0)
-    }
-}
-
-impl<'de> Deserialize<'de> for Payload {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Payload, D::Error> {
-        <&[u8]>::deserialize(from).map(|bytes| Payload(bytes.to_vec()))
-    }
-}
 
 /// Counts and folds commands.
 #[derive(Clone, Default, Serialize, Deserialize)]
