@@ -7,18 +7,19 @@ mod report;
 mod verdict;
 
 use crate::args;
-use crate::check::{admissible, no_parameters, parameters};
+use crate::check::{no_parameters, parameters};
 use crate::page::Page;
 use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure};
 use crate::show::{json, now, program};
+use crate::simulate::lies::most_tolerant;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
 use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::process::Faults;
-use heardof_core::trace::{Findings, Trace};
+use heardof_core::trace::{Findings, Forgeries, Trace};
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
 use incarnations::{Kills, Lived, Lives};
@@ -58,6 +59,7 @@ struct LongRun {
 struct Ran {
     processes: Vec<Process>,
     traces: Vec<Trace>,
+    forgeries: Forgeries,
     found: Findings,
     kills: Kills,
     /// The rounds that each process came back into.
@@ -162,10 +164,10 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     Ok(verdict)
 }
 
-/// The parameters: those given, the others the first admissible ones.
+/// The parameters: those given, the others the first admissible ones that tolerate the most faults.
 fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
-    let found = admissible(&*entry.machine, args.n, &given).next();
+    let found = most_tolerant(entry, args.n, &given).map(|(parameters, _)| parameters);
     found.ok_or_else(|| no_parameters(entry, args.n, &args.parameters))
 }
 
@@ -208,12 +210,12 @@ impl Plan<'_> {
                 why.map_or(String::new(), |w| format!(": {w}"))
             )));
         }
-        let traces = read(&traces)?;
-        let found = replay_traces(self.entry, &traces, Judging::Sampled)?;
+        let (traces, forgeries) = read(&traces)?;
+        let found = replay_traces(self.entry, &traces, &forgeries, Judging::Sampled)?;
         let assessment = self.assess(&processes, &traces, &found, timed_out);
         let mut recovered = vec![vec![]; self.args.n];
         traces.iter().for_each(|trace| recovered[trace.header.id.index()].clone_from(&trace.recovered));
-        Ok(Ran { processes, traces, found, kills, recovered, assessment, seconds: start.elapsed().as_secs_f64() })
+        Ok(Ran { processes, traces, forgeries, found, kills, recovered, assessment, seconds: start.elapsed().as_secs_f64() })
     }
 
     fn trace(&self, id: usize) -> PathBuf {

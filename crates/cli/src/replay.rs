@@ -7,22 +7,22 @@ use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, program, table};
 use crate::{Failure, Verdict};
 use heardof_core::ir::lifetime::Lifetime;
-use heardof_core::trace::{Budget, Claim, End, Findings, Outside, Replay, Replayer, Trace};
+use heardof_core::trace::{Budget, Claim, End, Findings, Forgeries, Outside, Replay, Replayer, Trace};
 use heardof_core::{Datum, Pid};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Reads the traces of one run.
-pub fn read(files: &[PathBuf]) -> Result<Vec<Trace>, Failure> {
+/// Reads the traces of one run, and the messages of the processes that have none.
+pub fn read(files: &[PathBuf]) -> Result<(Vec<Trace>, Forgeries), Failure> {
     let one = |file: &PathBuf| {
         let name = file.display().to_string();
         let bytes = std::fs::read(file).map_err(|e| Failure::usage(format!("{name}: {e}; nothing was replayed")))?;
         let text = String::from_utf8(bytes)
             .map_err(|_| Failure::usage(format!("{name}: expected a trace, found invalid UTF-8; nothing was replayed")))?;
-        Trace::parse(&name, &text).map_err(|e| Failure::usage(e.to_string()))
+        Ok((name, text))
     };
-    files.iter().map(one).collect()
+    Forgeries::parse(&files.iter().map(one).collect::<Result<Vec<_>, Failure>>()?).map_err(|e| Failure::usage(e.to_string()))
 }
 
 /// How long a replay evaluates each property and invariant.
@@ -41,8 +41,8 @@ pub enum Judging {
 }
 
 /// Replays the traces of one run.
-pub fn replay_traces(entry: &Entry, traces: &[Trace], judging: Judging) -> Result<Findings, Failure> {
-    let (start, replayer) = (now(), Replayer::new(&*entry.machine));
+pub fn replay_traces(entry: &Entry, traces: &[Trace], forgeries: &Forgeries, judging: Judging) -> Result<Findings, Failure> {
+    let (start, replayer) = (now(), Replayer::new(&*entry.machine).with_forgeries(forgeries));
     let clock = || start.elapsed().as_nanos() as u64;
     let replayer = match judging {
         Judging::Never => replayer,
@@ -119,9 +119,15 @@ pub fn claims_json(found: &Findings) -> Vec<Value> {
 }
 
 /// The run of these traces as a picture, with the places where it is not the model's; `alive` are those that were not killed.
-pub fn drawn(entry: &Entry, traces: &[Trace], replay: &Replay, alive: &dyn Fn(usize) -> bool) -> Result<Run, Failure> {
+pub fn drawn(
+    entry: &Entry,
+    traces: &[Trace],
+    forgeries: &Forgeries,
+    replay: &Replay,
+    alive: &dyn Fn(usize) -> bool,
+) -> Result<Run, Failure> {
     let undrawn = |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", entry.name));
-    let mut run = tell::traces(&*entry.machine, traces, alive).map_err(undrawn)?;
+    let mut run = tell::traces(&*entry.machine, traces, forgeries, alive).map_err(undrawn)?;
     let mark = |m: &heardof_core::trace::Mismatch| {
         let says = format!("✗ {}: {} differs", m.process, m.what);
         Mark { after: m.round + 1, process: Some(m.process.index()), says }
@@ -138,7 +144,7 @@ pub fn outside(replay: &Replay) -> impl Iterator<Item = String> {
 
 pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let start = now();
-    let traces = read(&args.recordings())?;
+    let (traces, forgeries) = read(&args.recordings())?;
     let entry = registry.recorded(&traces.first().ok_or_else(|| Failure::usage("no trace"))?.header.algorithm)?;
     let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
     let judging = match (args.all_rounds, is_long_lived) {
@@ -146,7 +152,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
         (false, true) => Judging::Sampled,
         (false, false) => Judging::Never,
     };
-    let found = replay_traces(entry, &traces, judging)?;
+    let found = replay_traces(entry, &traces, &forgeries, judging)?;
     let (replay, violations) = (&found.replay, violations(&found).collect::<Vec<_>>());
     let doubt = (is_long_lived && replay.rounds == 0).then(|| "nothing was tested: the traces have no round".to_string());
     let note = found.outside.as_ref().map(|outside| format!("{outside}; properties and invariants were evaluated only before that"));
@@ -164,7 +170,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             holds: verdict == Verdict::Holds,
             remarks: outside(replay).chain(note.clone()).collect(),
             reproduce: format!("{} replay {}", program(), files.join(" ")),
-            run: drawn(entry, &traces, replay, &|_| false)?,
+            run: drawn(entry, &traces, &forgeries, replay, &|_| false)?,
         });
         page.write(&args.pictures, args.json)?;
     }
@@ -180,11 +186,16 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             "process_rounds": replay.process_rounds, "rounds": replay.rounds, "mismatch_count": replay.mismatch_count, "mismatches": mismatches,
             "predicates": predicates, "recovered": traces.iter().map(|trace| trace.recovered.len()).sum::<usize>(),
             "compared_states": found.compared_states, "claims": claims_json(&found), "inconclusive": doubt.as_slice(), "notes": note.as_slice(),
+            "faulty": forgeries.faulty().iter().map(|p| p.index()).collect::<Vec<_>>(),
         });
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
         return Ok(verdict);
     }
     print_outcomes(&traces, replay);
+    forgeries
+        .faulty()
+        .iter()
+        .for_each(|p| println!("{p} has no trace and counts as faulty: its messages are those that the others recorded"));
     for m in &replay.mismatches {
         println!("MISMATCH {} round {}: {:?}: the model has {}, the run has {}", m.process, m.round, m.what, m.expected, m.found);
     }

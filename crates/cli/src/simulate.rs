@@ -1,6 +1,7 @@
 //! `simulate`: the real node under every fault, replayed in lock-step.
 
 mod drawn;
+pub mod lies;
 mod sizes;
 mod subject;
 
@@ -12,7 +13,9 @@ use crate::show::{grouped, json, now, program, spinner, table};
 use crate::typed::{Campaign, VALUES};
 use crate::{Failure, Verdict, derived};
 use drawn::Album;
+use heardof_core::process::Faults;
 use heardof_core::{Bounds, MAX_PROCESSES};
+use heardof_node::faulty::Lie;
 use heardof_sim::campaign::{MAX_CHOICES, open_parameters};
 use heardof_sim::{Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
 use serde_json::{Value, json};
@@ -30,14 +33,14 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
     }
     let fixed = derived::for_simulation(&entries, &args.parameters)?;
     let (entries, swarm) = (derived::or_original(&fixed, entries), swarm(args)?);
-    entries.iter().try_for_each(|entry| enumerable(entry, &swarm))?;
+    entries.iter().try_for_each(|entry| enumerable(entry, &of_entry(&swarm, entry, args)))?;
     if let Some(seed) = args.seed {
         return one(&entries, args, &swarm, seed);
     }
     let (mut verdict, mut results, mut total, mut count) = (Verdict::Holds, vec![], 0, 0);
     let mut album = Album::new(&args.pictures);
     for (k, entry) in entries.iter().enumerate() {
-        let (begun, subject) = (now(), Subject::new(entry, args.rounds)?);
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?.1)?);
         let bar = spinner(args.json);
         // What time there is, is there for all.
         let limit = args.time_limit.map(|limit| limit.saturating_sub(start.elapsed()) / (entries.len() - k) as u32);
@@ -48,7 +51,7 @@ pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, F
             limit.is_none_or(|limit| begun.elapsed() < limit)
         };
         let seeds = args.from..args.from.saturating_add(args.seeds);
-        let campaign = Campaign { swarm: of_entry(&swarm, entry), seeds, threads: threads(args.threads), going: &going };
+        let campaign = Campaign { swarm: of_entry(&swarm, entry, args), seeds, threads: threads(args.threads), going: &going };
         let swarm = &campaign.swarm;
         let (runs, sizes) = match &args.n {
             Some(n) if n.parts.len() > 1 => sizes::each(&subject, &campaign, n)?,
@@ -117,23 +120,27 @@ fn swarm(args: &args::Simulate) -> Result<Swarm, Failure> {
         }
         swarm.sizes = sizes.parts.iter().cloned().flatten().collect();
     }
-    swarm.allowed = match args.faults.as_deref() {
-        None => swarm.allowed,
-        Some("none") => vec![],
-        Some(names) => names
-            .split(',')
-            .map(|name| {
-                let all: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
-                FaultKind::named(name).ok_or_else(|| Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))))
-            })
-            .collect::<Result<_, _>>()?,
-    };
-    Ok(swarm)
+    Ok(Swarm { allowed: faults(args)?.0, ..swarm })
 }
 
-/// Where synchrony is assumed no process runs ahead of the clock.
-fn of_entry(swarm: &Swarm, entry: &Entry) -> Swarm {
-    Swarm { synchronous: !assumed(entry).is_empty(), ..swarm.clone() }
+/// The faults and the lies that `--faults` allows.
+fn faults(args: &args::Simulate) -> Result<(Vec<FaultKind>, Vec<Lie>), Failure> {
+    let names: Vec<&str> = match args.faults.as_deref() {
+        None => return Ok((FaultKind::ALL.to_vec(), Lie::ALL.to_vec())),
+        Some("none") => vec![],
+        Some(names) => names.split(',').collect(),
+    };
+    let all: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).chain(Lie::ALL.iter().map(|lie| lie.name())).collect();
+    if let Some(name) = names.iter().find(|name| !all.contains(name)) {
+        return Err(Failure::usage(format!("--faults: `{name}` is none of {}", all.join(", "))));
+    }
+    Ok((names.iter().copied().filter_map(FaultKind::named).collect(), names.into_iter().filter_map(Lie::named).collect()))
+}
+
+/// Where synchrony is assumed no process runs ahead of the clock. Without `-n`, most runs are large enough for a faulty member.
+fn of_entry(swarm: &Swarm, entry: &Entry, args: &args::Simulate) -> Swarm {
+    let sizes = args.n.is_none().then(|| lies::sizes(entry)).flatten().unwrap_or_else(|| swarm.sizes.clone());
+    Swarm { synchronous: !assumed(entry).is_empty(), sizes, ..swarm.clone() }
 }
 
 /// What is to be said again, so that a seed means the same run.
@@ -165,11 +172,12 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
     let (mut verdict, mut results, start) = (Verdict::Holds, vec![], now());
     let mut album = Album::new(&args.pictures);
     for entry in entries {
-        let (begun, subject) = (now(), Subject::new(entry, args.rounds)?);
-        let swarm = of_entry(swarm, entry);
+        let (begun, subject) = (now(), Subject::new(entry, args.rounds, &faults(args)?.1)?);
+        let swarm = of_entry(swarm, entry, args);
         if args.all && args.pictures.any() {
             let swarm = Swarm { allowed: vec![], ..swarm.clone() };
             let campaign = Campaign { swarm, seeds: seed..seed.saturating_add(1), threads: 1, going: &|_| true };
+            let subject = Subject::new(entry, args.rounds, &[])?;
             let judged = subject.typed().simulate_one(seed, &campaign)?;
             album.one(&subject, &campaign, &judged, &|seed| {
                 format!("{} simulate {} --seed {seed} --faults none", program(), entry.argument())
@@ -195,10 +203,11 @@ fn one(entries: &[&Entry], args: &args::Simulate, swarm: &Swarm, seed: u64) -> R
             .iter()
             .filter(|kind| judged.outcome.fired.times(**kind) > 0)
             .map(|kind| format!("{kind} {}", judged.outcome.fired.times(*kind)))
+            .chain(runs.coverage.iter().flat_map(|coverage| &coverage.lies).map(|(lie, times)| format!("{lie} {times}")))
             .collect();
         println!("fired: {}", if fired.is_empty() { "nothing".into() } else { fired.join(", ") });
         println!("{} events, {} process-rounds replayed, log {:016x}", judged.outcome.events, rounds, judged.outcome.log);
-        let since = if subject.lifetime.is_long_lived() { "from then on " } else { "" };
+        let since = if subject.lifetime.is_long_lived() || lies::fault_model(entry) != Faults::Benign { "from then on " } else { "" };
         judged.outside.iter().for_each(|name| println!("the run violates the assumed `{name}`: {since}only the replay is checked"));
         subject.print_requests(&runs);
         if let Some(why) = &judged.excused {
@@ -233,6 +242,7 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
         let runs = tally.with.get(kind).copied().unwrap_or(0);
         rows.push(vec![kind.to_string(), grouped(runs.into()), grouped(tally.fired.times(*kind).into())]);
     }
+    rows.extend(runs.coverage.iter().flat_map(|coverage| subject.lies.iter().map(|lie| lies::row(coverage, *lie))));
     if rows.len() > 1 {
         print!("{}", table(&rows));
     }
@@ -255,6 +265,7 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
             grouped(tally.outside.into())
         );
     }
+    subject.print_lies(runs);
     subject.print_bound(tally);
     subject.print_requests(runs);
     runs.print_assumptions();

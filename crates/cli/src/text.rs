@@ -8,11 +8,12 @@ use crate::typed::{Campaign, Fixed, Of, Typed};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
-use heardof_core::trace::{Findings, ReplayError, Replayer, Trace};
+use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
 use heardof_net::{Application, Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
 use heardof_node::InstanceId;
-use heardof_sim::{Coverage, Judged, Plan, Tally, What};
+use heardof_node::faulty::Lie;
+use heardof_sim::{Coverage, Judged, Liars, Plan, Tally, What};
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
@@ -163,8 +164,22 @@ impl Typed for Lazy {
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Lazy::run(self, |of| of.traces(plan, instance, campaign))
     }
+    fn traces_with_forgeries(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>, Forgeries), Failure> {
+        Lazy::run(self, |of| of.traces_with_forgeries(plan, instance, campaign))
+    }
+    fn liars(&self, plan: &Plan) -> Liars {
+        Lazy::run(self, |of| of.liars(plan))
+    }
+    fn with_lies(&self, lies: &[Lie]) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Lazy(self.0.clone(), Fixed { lies: lies.to_vec(), ..self.1.clone() })))
+    }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1 })))
+        Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))
     }
     fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
         Some(Box::new(Lazy(self.0.clone(), Fixed { rounds, ..self.1.clone() })))

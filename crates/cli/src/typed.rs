@@ -3,14 +3,15 @@
 use crate::Failure;
 use heardof_core::Process;
 use heardof_core::describe::Described;
-use heardof_core::trace::{Findings, ReplayError, Replayer, Trace};
+use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Pid, State, Value};
 use heardof_net::{
     Application, Cluster, Event, Load, Measured, NetError, Options, Outcome, ServeOptions, Session, Summary, Workload, load,
 };
 use heardof_node::InstanceId;
+use heardof_node::faulty::Lie;
 use heardof_sim::oracle::Oracle;
-use heardof_sim::{Choices, Coverage, Judged, Plan, Swarm, Tally, What};
+use heardof_sim::{Choices, Coverage, Judged, Liars, Plan, Swarm, Tally, What};
 use std::marker::PhantomData;
 
 /// An algorithm with its types erased.
@@ -44,6 +45,23 @@ pub trait Typed: Send + Sync {
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure>;
     /// The traces of one instance of a simulated run, and which processes survived.
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure>;
+    /// As [`Typed::traces`], with the messages that the model cannot compute.
+    fn traces_with_forgeries(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>, Forgeries), Failure> {
+        self.traces(plan, instance, campaign).map(|(traces, alive)| (traces, alive, Forgeries::default()))
+    }
+    /// Who lies in a simulated run.
+    fn liars(&self, _: &Plan) -> Liars {
+        Liars::default()
+    }
+    /// The same algorithm, simulated only with these lies; `None` if it cannot be.
+    fn with_lies(&self, _: &[Lie]) -> Option<Box<dyn Typed>> {
+        None
+    }
     /// Puts one process of it under load. Those that are compiled have a registration of their own for it: [`Benched`].
     fn load(&self, _: &Cluster, _: Pid, _: &ServeOptions, _: Load) -> Result<Measured, Failure> {
         Err(Failure::usage("this algorithm cannot be put under load"))
@@ -92,9 +110,13 @@ impl<P: Described> Of<P> {
         Ok((me, input))
     }
 
+    fn choices_of(&self, sizes: &[usize]) -> Choices<P> {
+        Choices::with_lies(sizes, VALUES, &self.1.parameters, &self.1.lies).heeding_text().with_rounds(self.1.rounds)
+    }
+
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
     fn choices(&self, campaign: &Campaign<'_>) -> Result<(Swarm, Choices<P>), Failure> {
-        let choices = Choices::with_parameters(&campaign.swarm.sizes, VALUES, &self.1.parameters).heeding_text().with_rounds(self.1.rounds);
+        let choices = self.choices_of(&campaign.swarm.sizes);
         let mut swarm = campaign.swarm.clone();
         swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
         if swarm.sizes.is_empty() {
@@ -115,11 +137,12 @@ pub(crate) struct Fixed {
     pub(crate) parameters: Vec<(String, Datum)>,
     /// The length of a long-lived instance.
     pub(crate) rounds: usize,
+    pub(crate) lies: Vec<Lie>,
 }
 
 impl Default for Fixed {
     fn default() -> Fixed {
-        Fixed { parameters: vec![], rounds: heardof_sim::campaign::DEFAULT_ROUNDS }
+        Fixed { parameters: vec![], rounds: heardof_sim::campaign::DEFAULT_ROUNDS, lies: Lie::ALL.to_vec() }
     }
 }
 
@@ -184,13 +207,27 @@ impl<P: Described> Typed for Of<P> {
     }
     fn simulate_one(&self, seed: u64, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
         let (swarm, choices) = self.choices(campaign)?;
-        Ok(heardof_sim::judged(swarm.plan(seed), &choices, &Oracle::default()))
+        Ok(heardof_sim::judged(choices.plan(&swarm, seed), &choices, &Oracle::default()))
     }
     fn traces(&self, plan: &Plan, instance: usize, campaign: &Campaign<'_>) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
         Ok(heardof_sim::traces(plan, &self.choices(campaign)?.1, instance))
     }
+    fn traces_with_forgeries(
+        &self,
+        plan: &Plan,
+        instance: usize,
+        campaign: &Campaign<'_>,
+    ) -> Result<(Vec<Trace>, Vec<bool>, Forgeries), Failure> {
+        Ok(heardof_sim::traces_with_forgeries(plan, &self.choices(campaign)?.1, instance))
+    }
+    fn liars(&self, plan: &Plan) -> Liars {
+        self.choices_of(&[plan.n]).liars(plan)
+    }
+    fn with_lies(&self, lies: &[Lie]) -> Option<Box<dyn Typed>> {
+        Some(Box::new(Of::<P>::fixing(Fixed { lies: lies.to_vec(), ..self.1.clone() })))
+    }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Of::<P>::fixing(Fixed { parameters: fixed.to_vec(), ..self.1 })))
+        Some(Box::new(Of::<P>::fixing(Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))
     }
     fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
         Some(Box::new(Of::<P>::fixing(Fixed { rounds, ..self.1.clone() })))

@@ -24,18 +24,20 @@
 //! [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
 //!
 //! A long-lived process writes format 3, which differs in one point: a round may have `state -`, because a large state is digested only now
-//! and then.
+//! and then. With faults that are not benign a process writes format 4, which is format 3 with the [messages](Received) that it heard.
 
 mod admission;
 mod choices;
 mod claims;
 mod model;
+mod received;
 mod replay;
 mod report;
 mod round;
 
 pub use choices::recorded_update;
 pub use claims::Budget;
+pub use received::{Forgeries, Received};
 pub use replay::{Replayer, replay, replay_on};
 pub use report::{Claim, Findings, Mismatch, Outcome, Outside, Predicate, Replay, ReplayError, What};
 
@@ -51,6 +53,9 @@ pub const VERSION: usize = 2;
 
 /// The version of the format in which a round may have [`NO_DIGEST`].
 const LONG_LIVED_VERSION: usize = 3;
+
+/// The version of the format that also has the received messages.
+const MESSAGES_VERSION: usize = 4;
 
 /// The [state](RoundRecord::state) of a round after which no digest was taken, because the state is large.
 pub const NO_DIGEST: u64 = 0x6e6f_2064_6967_6573;
@@ -110,6 +115,10 @@ impl Header {
     /// The first lines of a recording whose rounds may have [`NO_DIGEST`].
     pub fn lines_long_lived(&self) -> String {
         self.lines_of(LONG_LIVED_VERSION)
+    }
+    /// The first lines of a recording that has [`Received`] messages. Its rounds may have [`NO_DIGEST`].
+    pub fn lines_with_messages(&self) -> String {
+        self.lines_of(MESSAGES_VERSION)
     }
     fn lines_of(&self, version: usize) -> String {
         let cluster = Datum::Text(self.cluster.as_str().into());
@@ -294,16 +303,19 @@ impl Trace {
         if lines.len() < HEADER_LINES {
             return Err(fail(lines.len() + 1, format!("expected the {HEADER_LINES} lines of a header, found {}", lines.len())));
         }
-        let is_long_lived = lines[0].starts_with(&format!("heardof-trace {LONG_LIVED_VERSION} "));
-        let version = if is_long_lived { LONG_LIVED_VERSION } else { VERSION };
+        let is_stated = |version: &usize| lines[0].starts_with(&format!("heardof-trace {version} "));
+        let version = [LONG_LIVED_VERSION, MESSAGES_VERSION].into_iter().find(is_stated).unwrap_or(VERSION);
         let header = header(&lines, version).map_err(|(line, problem)| fail(line, problem))?;
         let (rounds, forwarded, recovered) = (vec![], vec![], vec![]);
         let mut trace = Trace { source: source.to_string(), header, rounds, sending: None, forwarded, recovered, end: None, torn };
         // How many forwarded outputs there were when it last came back.
         let mut told_before = 0;
         for (k, line) in lines.iter().enumerate().skip(HEADER_LINES) {
+            if version == MESSAGES_VERSION && Received::parse(line).is_some_and(|received| received.from.index() < trace.header.n) {
+                continue;
+            }
             let record = record(line).ok_or_else(|| fail(k + 1, format!("expected a record, found `{line}`")))?;
-            if !is_long_lived && matches!(record, Record::Round(RoundRecord { state: NO_DIGEST, .. })) {
+            if version == VERSION && matches!(record, Record::Round(RoundRecord { state: NO_DIGEST, .. })) {
                 return Err(fail(k + 1, format!("expected a digest of the state in format {VERSION}, found none")));
             }
             if matches!(record, Record::Recovered(_)) {

@@ -40,6 +40,7 @@ mod config;
 mod counters;
 mod decision;
 mod early;
+pub mod faulty;
 mod gather;
 mod hosted;
 mod index;

@@ -1,164 +1,17 @@
 //! Runs and judges many seeds, and shrinks a failing run.
 
-use crate::chance::Chance;
+pub use crate::choices::{Choices, DEFAULT_ROUNDS, MAX_CHOICES, Possible, open_parameters, tolerated};
+
 use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};
-use crate::injected_bug::{Bug, injected};
-use crate::liveness::promises_outputs;
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::requests;
-use crate::run::{Outcome, Setup, Task, run_with};
-use crate::task::is_true;
-use crate::told::first;
-use heardof_core::ir::lifetime::{Lifetime, reads_requests};
-use heardof_core::ir::transfer::passes_on;
-use heardof_core::process::{Process, State};
+use crate::run::{Outcome, run_with};
+use heardof_core::process::Faults;
 use heardof_core::program::InForce;
-use heardof_core::spec::{Spec, Specified};
-use heardof_core::{Bounds, Datum, Map, Pid, Sort, System, Value, ir};
-use heardof_node::LongLived;
-use std::cell::RefCell;
+use heardof_core::spec::Specified;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-
-/// What instances may be started with: for each number of processes the inputs and the parameters.
-pub struct Choices<P: Specified> {
-    /// By number of processes: inputs and parameters, at least one of each. A number that is not there is not simulated.
-    pub of_size: Map<usize, Possible<P>>,
-    /// What has to hold of the inputs of all processes together.
-    initial: Vec<Spec<P>>,
-    passes_on: bool,
-    promises_outputs: bool,
-    /// The settings of the nodes, if the algorithm is long-lived.
-    long_lived: Option<LongLived>,
-    rounds: usize,
-    /// By number of processes: what requests are drawn from. Empty if the algorithm reads none.
-    requests: BTreeMap<usize, Vec<P::Request>>,
-}
-
-/// How often inputs are drawn anew that an instance must not begin with.
-const DRAWS: usize = 10_000;
-
-/// The most inputs, and the most parameters, that are listed for one number of processes.
-pub const MAX_CHOICES: u128 = 1 << 21;
-
-/// How many rounds the first instance of a long-lived algorithm runs under faults, unless [`Choices::with_rounds`] gives another number.
-pub const DEFAULT_ROUNDS: usize = 100;
-
-/// Inputs and parameters.
-pub type Possible<P> = (Vec<<P as Process>::Input>, Vec<<P as State>::Parameters>);
-
-impl<P: Specified> Choices<P> {
-    /// All inputs and admissible parameters, where a word has so many values. Sizes and parameters are left out for which no inputs
-    /// are found that satisfy `#[initial]`, and sizes with more than [`MAX_CHOICES`] inputs or parameters.
-    pub fn all(sizes: &[usize], values: usize) -> Choices<P> {
-        Choices::with_parameters(sizes, values, &[])
-    }
-    /// As [`Choices::all`], with these values for some fields of the parameters. A size that lacks a process that they name is left out.
-    pub fn with_parameters(sizes: &[usize], values: usize, fixed: &[(String, Datum)]) -> Choices<P> {
-        let open = open_parameters(&P::Parameters::sort(), fixed);
-        let of = |wanted: ir::SpecKind| Spec::<P>::of(&|kind| *kind == wanted);
-        let (resilience, initial) = (of(ir::SpecKind::Resilience), of(ir::SpecKind::Initial));
-        let mut of_size = Map::new();
-        for n in sizes.iter().copied() {
-            let bounds = Bounds { n, values, phases: 1, nat: n };
-            if [&P::Input::sort(), &open].iter().any(|sort| sort.count(&bounds) > MAX_CHOICES) {
-                continue;
-            }
-            let inputs: Vec<P::Input> = P::Input::sort().enumerate(&bounds).iter().filter_map(P::Input::from_datum).collect();
-            let parameters = with_fixed(open.enumerate(&bounds), fixed, n);
-            let mut parameters: Vec<P::Parameters> = parameters.iter().filter_map(P::Parameters::from_datum).collect();
-            parameters.retain(|q| resilience.iter().all(|spec| is_true(|| spec.run.of_size(n, q).unwrap_or(true))));
-            parameters.retain(|q| !inputs.is_empty() && (initial.is_empty() || some_inputs(&initial, n, &inputs, q).is_some()));
-            if !parameters.is_empty() {
-                of_size.insert(n, (inputs, parameters));
-            }
-        }
-        let text = P::heardof_text();
-        let long_lived = text.as_ref().filter(|text| Lifetime::of(text).is_long_lived()).map(LongLived::of);
-        let requests = match text.as_ref().is_some_and(reads_requests) {
-            true => of_size.keys().iter().map(|n| (*n, requests::pool(*n))).collect(),
-            false => BTreeMap::new(),
-        };
-        Choices {
-            of_size,
-            initial,
-            passes_on: true,
-            promises_outputs: promises_outputs::<P>(text.as_ref()),
-            long_lived,
-            rounds: DEFAULT_ROUNDS,
-            requests,
-        }
-    }
-    /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are equal, or do not depend on it.
-    pub fn heeding_text(self) -> Choices<P> {
-        // An algorithm whose IR cannot be read is refused when it is registered.
-        let passes_on = P::heardof_text().is_none_or(|algorithm| passes_on(&algorithm)) || injected(Bug::AlwaysPassedOn);
-        Choices { passes_on, ..self }
-    }
-    /// Runs the first instance of a long-lived algorithm for this many rounds under faults. Its other instances run for a few phases.
-    #[must_use]
-    pub fn with_rounds(self, rounds: usize) -> Choices<P> {
-        Choices { rounds, ..self }
-    }
-
-    /// What the processes of a run propose.
-    ///
-    /// # Panics
-    /// If there are no inputs for the plan's number of processes.
-    pub fn task(&self, plan: &Plan) -> Task<P> {
-        let mut chance = Chance::of(plan.seed, 9000);
-        let (inputs, parameters) = self.of_size.get(&plan.n).expect("sizes are taken from those that there is something for");
-        let parameters = chance.of_these(parameters).clone();
-        let mut draw = || (0..plan.n).map(|_| chance.of_these(inputs).clone()).collect::<Vec<_>>();
-        let one = |_| {
-            let drawn = (0..DRAWS).map(|_| draw()).find(|inputs| may_begin(&self.initial, inputs, &parameters));
-            drawn.or_else(|| some_inputs(&self.initial, plan.n, inputs, &parameters)).expect("parameters without inputs are left out")
-        };
-        Task { inputs: (0..plan.slots).map(one).collect(), parameters, told: RefCell::default() }
-    }
-
-    pub(crate) fn setup(&self, plan: &Plan) -> Setup<'_, P> {
-        let requests = self.requests.get(&plan.n).map_or(&[][..], Vec::as_slice);
-        Setup {
-            passes_on: self.passes_on,
-            promises_outputs: self.promises_outputs,
-            long_lived: self.long_lived,
-            rounds: self.rounds,
-            requests,
-        }
-    }
-}
-
-/// The sort of the parameters with `()` in the place of each fixed field: what is left to enumerate.
-pub fn open_parameters(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
-    let mut open = sort.clone();
-    if let Sort::Struct(_, fields) = &mut open {
-        fields.iter_mut().filter(|(field, _)| fixed.iter().any(|(name, _)| name == field)).for_each(|(_, sort)| *sort = Sort::Unit);
-    }
-    open
-}
-
-/// Each of `open` with the fixed fields; none if these name a process beyond `n`.
-fn with_fixed(open: Vec<Datum>, fixed: &[(String, Datum)], n: usize) -> Vec<Datum> {
-    let exists = |value: &Datum| value.rename(&|p| Pid::new(p.index() % n.max(1))) == *value;
-    let set = |d: Datum| fixed.iter().try_fold(d, |d, (name, value)| d.with_field(name, value.clone()).filter(|_| exists(value)));
-    open.into_iter().filter_map(set).collect()
-}
-
-/// Whether the inputs of all processes satisfy `#[initial]`.
-fn may_begin<P: Specified>(initial: &[Spec<P>], inputs: &[P::Input], parameters: &P::Parameters) -> bool {
-    let first = || System::start(first(inputs, parameters), parameters.clone());
-    initial.iter().all(|spec| is_true(|| spec.run.of_state(None, &first()).unwrap_or(true)))
-}
-
-/// Inputs of n processes that satisfy `#[initial]`, always the same. Equal ones come first: among many processes they are never drawn.
-fn some_inputs<P: Specified>(initial: &[Spec<P>], n: usize, inputs: &[P::Input], parameters: &P::Parameters) -> Option<Vec<P::Input>> {
-    let mut chance = Chance::of(0, 9001);
-    let drawn = (0..DRAWS).map(|_| (0..n).map(|_| chance.of_these(inputs).clone()).collect());
-    inputs.iter().map(|input| vec![input.clone(); n]).chain(drawn).find(|inputs| may_begin(initial, inputs, parameters))
-}
 
 /// What is wrong with a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -209,7 +62,7 @@ pub struct Judged {
     /// What is wrong.
     pub failures: Vec<Failure>,
     /// The assumptions that the run violated. Properties are not required of an instance that violates an assumed predicate;
-    /// of a long-lived one they are required until then.
+    /// of a long-lived one, and with faults that are not benign, they are required until then.
     pub outside: Vec<&'static str>,
     /// Why survivors need not decide, when they have not.
     pub excused: Option<String>,
@@ -221,13 +74,14 @@ pub fn judged<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>
 }
 
 fn judged_with_coverage<P: Specified>(plan: Plan, choices: &Choices<P>, oracle: &Oracle<P>) -> (Judged, Coverage) {
-    let (outcome, coverage) = run_with(&plan, &choices.task(&plan), &choices.setup(&plan), oracle);
+    let task = choices.task(&plan);
+    let (outcome, coverage) = run_with(&plan, &task, &choices.setup(&plan), oracle);
     let goal = match (&choices.long_lived, choices.promises_outputs) {
         (Some(_), _) => Goal::Serve,
         (None, true) => Goal::Decide,
         (None, false) => Goal::Terminate,
     };
-    let judged = judge(plan, outcome, goal);
+    let judged = judge(plan, outcome, goal, P::faults(&task.parameters));
     let violated = judged.outside.iter().map(|name| (*name, 1)).collect();
     (judged, Coverage { violated, ..coverage })
 }
@@ -243,7 +97,7 @@ enum Goal {
     Serve,
 }
 
-fn judge(plan: Plan, outcome: Outcome, goal: Goal) -> Judged {
+fn judge(plan: Plan, outcome: Outcome, goal: Goal, faults: Faults) -> Judged {
     let mut outside: Vec<&'static str> = outcome.findings.iter().flat_map(|f| f.outside.iter().map(|(name, _)| *name)).collect();
     outside.extend(outcome.forgot.map(|_| "stable storage"));
     outside.sort_unstable();
@@ -258,7 +112,8 @@ fn judge(plan: Plan, outcome: Outcome, goal: Goal) -> Judged {
             let says = format!("instance {instance}: {missed} after as many good phases as the proof requires");
             failures.push(Failure { what: What::Undecided, says });
         }
-        let is_required = |after: usize| outside.iter().all(|(_, violated)| goal == Goal::Serve && after <= *violated);
+        let has_prefix = goal == Goal::Serve || faults != Faults::Benign;
+        let is_required = |after: usize| outside.iter().all(|(_, violated)| has_prefix && after <= *violated);
         for (name, round) in broken.iter().filter(|(_, after)| is_required(*after)) {
             let says = format!("instance {instance}: `{name}` does not hold after {round} rounds");
             failures.push(Failure { what: What::Property, says });
@@ -418,11 +273,11 @@ pub fn campaign_with_coverage<P: Specified>(
     threads: usize,
     going: &(dyn Fn(u64) -> bool + Sync),
 ) -> (Tally, Coverage) {
-    campaign_of(swarm, &|| judging(choices), choices.long_lived.is_none(), seeds, threads, going)
+    campaign_of(&|seed| choices.plan(swarm, seed), &|| judging(choices), choices.long_lived.is_none(), seeds, threads, going)
 }
 
 fn campaign_of<'a>(
-    swarm: &Swarm,
+    plan: &(dyn Fn(u64) -> Plan + Sync),
     judging: &(dyn Fn() -> Judging<'a> + Sync),
     decides: bool,
     seeds: std::ops::Range<u64>,
@@ -434,7 +289,7 @@ fn campaign_of<'a>(
     let Ok(tallies) = heardof_parallel::fold(threads, seeds.clone().take_while(|seed| going(seed - seeds.start)), |seeds| {
         in_force.during(|| {
             let (judged, mut tally, mut coverage) = (judging(), Tally::default(), Coverage::default());
-            for (run, covered) in seeds.map(|seed| judged(swarm.plan(seed))) {
+            for (run, covered) in seeds.map(|seed| judged(plan(seed))) {
                 tally.enter(run, decides);
                 coverage.add(&covered);
             }

@@ -7,6 +7,8 @@
 //! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed has some kinds of faults and not others;
 //! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
+//! * `adversary`, `faulty`: faulty members and altered messages;
+//! * `choices`: the inputs, parameters and faulty members that a run is drawn with;
 //! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart keeps what was reported;
 //! * `requests`: what applications ask of the algorithm;
 //! * `agenda`: the queue of future events;
@@ -19,14 +21,17 @@
 //!
 //! What a run does follows from its [`Plan`] alone: a seed that fails today fails tomorrow.
 
+mod adversary;
 mod agenda;
 pub mod campaign;
 mod chance;
+mod choices;
 mod clock;
 mod coverage;
 mod disk;
 mod durability;
 pub mod faults;
+mod faulty;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]
@@ -43,12 +48,13 @@ mod task;
 mod told;
 mod traces;
 
+pub use adversary::Liars;
 pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink};
 pub use chance::Chance;
 pub use coverage::Coverage;
 pub use faults::{FaultKind, FaultPlan};
 pub use plan::{Plan, Swarm};
-pub use traces::traces;
+pub use traces::{traces, traces_with_forgeries};
 
 #[deprecated(note = "renamed to `FaultKind`")]
 #[doc(hidden)]

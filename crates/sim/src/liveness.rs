@@ -4,9 +4,9 @@ use crate::task::is_true;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::lifetime::{self, Lifetime};
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::process::Rounds;
+use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::{Spec, Specified};
-use heardof_core::{HeardOf, Pid, Set, Sort, Value};
+use heardof_core::{Datum, HeardOf, Pid, Set, Sort, Value};
 
 /// Whether an algorithm has no output to decide.
 pub fn endless<P: Specified>() -> bool {
@@ -29,9 +29,12 @@ pub fn promises_outputs<P: Specified>(text: Option<&Algorithm>) -> bool {
 /// Checks whether the survivors have to decide. They do if some phase in which every process hears exactly the survivors satisfies the
 /// safety and liveness predicates, whatever the coins, and every such phase the `eventually_always` ones. Then the proved bound applies.
 ///
+/// Faulty members keep lying, so the phase has to be good whether none, all or some processes hear them. With Byzantine faults, crashed
+/// processes count as faulty too.
+///
 /// # Errors
 /// Why they need not.
-pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters, promises_outputs: bool) -> Result<(), String> {
+pub fn obliged<P: Specified>(alive: &[bool], faulty: &Set<Pid>, parameters: &P::Parameters, promises_outputs: bool) -> Result<(), String> {
     if endless::<P>() {
         return Err("the algorithm has no output to decide".into());
     }
@@ -46,17 +49,24 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters, promise
     if survivors.is_empty() {
         return Err("no process survives".into());
     }
-    let names = P::Rounds::names();
+    let byzantine = match P::faults(parameters) {
+        Faults::Byzantine { at_most: f @ 1.. } if n - survivors.len() > f => {
+            return Err(format!("{} of {n} processes are faulty or have crashed, and {f} are tolerated", n - survivors.len()));
+        }
+        Faults::Byzantine { at_most: 1.. } => Pid::all(n).filter(|p| !alive[p.index()]).collect(),
+        _ => Set::new(),
+    };
+    let calm = Calm { n, survivors: &survivors, faulty, byzantine: &byzantine };
     let specs = P::specs();
     // Coordinators rotate: a phase of each.
     let unsatisfied = |predicate: String| format!("{} of {n} processes survive, which does not satisfy `{predicate}`", survivors.len());
     let lasting = Spec::<P>::of(&SpecKind::is_eventually_always);
     if !lasting.is_empty() {
-        (0..n).try_for_each(|phase| good(&lasting, phase, &names, &survivors, n, parameters)).map_err(unsatisfied)?;
+        (0..n).try_for_each(|phase| calm.check(&lasting, phase, parameters)).map_err(unsatisfied)?;
     }
     let mut reason = String::new();
     for phase in 0..n {
-        match good(&specs, phase, &names, &survivors, n, parameters) {
+        match calm.check(&specs, phase, parameters) {
             Ok(()) => return Ok(()),
             Err(why) => reason = why,
         }
@@ -64,42 +74,54 @@ pub fn obliged<P: Specified>(alive: &[bool], parameters: &P::Parameters, promise
     Err(unsatisfied(reason))
 }
 
-/// Checks that a phase in which every process hears the survivors is good. The error names the violated predicate.
-fn good<P: Specified>(
-    specs: &[Spec<P>],
-    phase: usize,
-    names: &[&str],
-    survivors: &Set<Pid>,
+/// The processes of a run after its faults have ended.
+struct Calm<'a> {
     n: usize,
-    parameters: &P::Parameters,
-) -> Result<(), String> {
-    for (k, name) in names.iter().enumerate() {
-        for coin in [false, true] {
-            let heard = vec![survivors.clone(); n];
-            let data = HeardOfData {
-                safe: heard.clone(),
-                heard,
-                coins: vec![coin; n],
-                active: Pid::all(n).collect(),
-                byzantine: Set::new(),
-                round: phase * P::Rounds::len() + k,
-                kernel_before: survivors.clone(),
-                parameters: parameters.to_datum(),
-            };
-            let ho = HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`");
-            for spec in specs {
-                let speaks = match &spec.kind {
-                    SpecKind::Safety => true,
-                    SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|round| round == name),
-                    _ => false,
-                };
-                // The states are unknown here, so a predicate that needs them counts as false.
-                let holds = is_true(|| spec.run.of_round(None, Some(&ho), &ho).unwrap_or(spec.run.speaks() != Speaks::StateHeard));
-                if speaks && !holds {
-                    return Err(spec.name.to_string());
+    survivors: &'a Set<Pid>,
+    /// The faulty members, which still send.
+    faulty: &'a Set<Pid>,
+    byzantine: &'a Set<Pid>,
+}
+
+impl Calm<'_> {
+    /// Checks that a phase in which every process hears the survivors is good. The error names the violated predicate.
+    fn check<P: Specified>(&self, specs: &[Spec<P>], phase: usize, parameters: &P::Parameters) -> Result<(), String> {
+        let listeners = if self.faulty.is_empty() { 0..=0 } else { 0..=self.survivors.len() };
+        for (k, name) in P::Rounds::names().iter().enumerate() {
+            for (coin, listeners) in listeners.clone().flat_map(|listeners| [(false, listeners), (true, listeners)]) {
+                let data = self.round(phase * P::Rounds::len() + k, coin, listeners, parameters.to_datum());
+                let ho = HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`");
+                for spec in specs {
+                    let speaks = match &spec.kind {
+                        SpecKind::Safety => true,
+                        SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|round| round == name),
+                        _ => false,
+                    };
+                    // The states are unknown here, so a predicate that needs them counts as false.
+                    let holds = || spec.run.of_round(None, Some(&ho), &ho).unwrap_or(spec.run.speaks() != Speaks::StateHeard);
+                    if speaks && !is_true(holds) {
+                        return Err(spec.name.to_string());
+                    }
                 }
             }
         }
+        Ok(())
     }
-    Ok(())
+
+    /// A round in which every process hears the survivors, and the first `listeners` of these also hear the faulty members.
+    fn round(&self, round: usize, coin: bool, listeners: usize, parameters: Datum) -> HeardOfData {
+        let safe = vec![self.survivors.clone(); self.n];
+        let mut heard = safe.clone();
+        self.survivors.iter().take(listeners).for_each(|p| heard[p.index()] = self.survivors.union(self.faulty));
+        HeardOfData {
+            heard,
+            safe,
+            coins: vec![coin; self.n],
+            active: Pid::all(self.n).filter(|p| !self.byzantine.contains(p)).collect(),
+            byzantine: self.byzantine.clone(),
+            round,
+            kernel_before: self.survivors.clone(),
+            parameters,
+        }
+    }
 }

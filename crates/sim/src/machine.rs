@@ -11,6 +11,7 @@ use crate::task::Task;
 use heardof_core::process::Process;
 use heardof_core::trace::Record;
 use heardof_core::{Pid, Set};
+use heardof_node::faulty::Lie;
 use heardof_node::storage::Entry;
 use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, Node, Output, RecoverError, Status, Steady, Timing};
 use std::ops::Range;
@@ -39,6 +40,14 @@ pub trait Member: Engine {
     /// The digest of a long-lived instance's state, while the application may report its outputs.
     fn durable_state(&self) -> Option<u64> {
         None
+    }
+    /// Whether an instance has halted without a decision.
+    fn has_halted(&self, _: InstanceId) -> bool {
+        false
+    }
+    /// How often it has told this lie.
+    fn times(&self, _: Lie) -> u64 {
+        0
     }
 }
 
@@ -93,6 +102,9 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
     }
     fn open(&self) -> usize {
         self.app.open
+    }
+    fn has_halted(&self, instance: InstanceId) -> bool {
+        self.app.halted.contains(&instance)
     }
     fn recover(&mut self, instance: InstanceId, entry: &Entry) -> Result<(), RecoverError> {
         self.node.recover(instance, entry, &mut self.app)

@@ -8,25 +8,28 @@
 
 mod bound;
 mod choices;
+mod faulty;
+mod forged;
 mod model;
+mod step;
 
 pub use bound::Bound;
+pub(crate) use forged::Forged;
 
 use crate::coverage::Coverage;
 use crate::injected_bug::{Bug, injected};
 use crate::liveness::{promises_outputs, terminates};
 use crate::task::is_true;
-use choices::{may_choose, recorded_seed};
+use choices::may_choose;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::transfer::of_outputs;
 use heardof_core::ir::{Speaks, SpecKind};
-use heardof_core::mailbox::Tape;
-use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds, State};
+use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
 use heardof_core::spec::{Spec, Specified};
-use heardof_core::trace::{Mismatch, NO_DIGEST, Record, RoundRecord, Sending, What};
-use heardof_core::value::digest_bytes;
-use heardof_core::{Context, Datum, HeardOf, Mailbox, Outbox, Phase, Pid, System, Value};
+use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
+use heardof_core::{Context, Datum, HeardOf, Mailbox, Phase, Pid, Set, System, Value};
 use heardof_node::limits::HISTORY_ROUNDS;
+use step::{Step, context};
 
 /// What one process recorded of one instance.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -110,6 +113,25 @@ pub struct Oracle<P: Process> {
     enforces: bool,
     /// Whether `update` may call `choose_from`.
     chooses: bool,
+    has_initial: bool,
+}
+
+/// One instance of a run.
+pub(crate) struct Case<'a, P: Process> {
+    /// Of every process, even one that never proposed.
+    pub(crate) inputs: &'a [P::Input],
+    pub(crate) parameters: &'a P::Parameters,
+    pub(crate) recordings: &'a [Recording],
+    pub(crate) forged: &'a Forged,
+}
+
+/// What a replay evaluates besides the properties.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    Plain,
+    WithPredicates,
+    /// Absent processes execute the remaining rounds, too. Only for faults that are not benign.
+    Completed,
 }
 
 impl<P: Process> std::fmt::Debug for Oracle<P> {
@@ -133,43 +155,51 @@ impl<P: Specified> Default for Oracle<P> {
         let of_outputs = text.as_ref().map_or_else(Vec::new, of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         let (termination, promises_outputs) = (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));
-        Oracle { properties, told, safety, liveness, termination, promises_outputs, stages, enforces, chooses: may_choose(text.as_ref()) }
+        let (chooses, has_initial) = (may_choose(text.as_ref()), !of(SpecKind::Initial).is_empty());
+        Oracle { properties, told, safety, liveness, termination, promises_outputs, stages, enforces, chooses, has_initial }
     }
 }
 
 impl<P: Specified> Oracle<P> {
     /// Judges the recordings of all processes. `inputs` covers every process, even one that never proposed. `alive` marks the survivors.
     pub fn judge(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Findings {
-        self.examine(inputs, parameters, recordings, alive).0
+        let forged = &Forged { byzantine: self.byzantine(parameters, &Set::new(), alive), ..Forged::default() };
+        self.examine(&Case { inputs, parameters, recordings, forged }, alive).0
     }
 
     /// As [`Oracle::judge`], with the coverage of the rounds before the first violated predicate.
-    pub(crate) fn examine(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool]) -> Examined {
-        let (mut found, mut coverage) = self.replay(inputs, parameters, recordings, alive, !self.enforces);
+    pub(crate) fn examine(&self, case: &Case<'_, P>, alive: &[bool]) -> Examined {
+        let (mut found, mut coverage) = self.replay(case, alive, if self.enforces { Pass::Plain } else { Pass::WithPredicates });
         if found.broken.is_empty() || injected(Bug::CrashedCompared) {
             return (found, coverage);
         }
         // What is enforced holds, and need not be looked at in millions of rounds; unless something is wrong, and there may be an excuse.
         if self.enforces {
-            (found, coverage) = self.replay(inputs, parameters, recordings, alive, true);
+            (found, coverage) = self.replay(case, alive, Pass::WithPredicates);
+        }
+        if P::faults(case.parameters) != Faults::Benign {
+            let completed = self.replay(case, alive, Pass::Completed).0;
+            let is_required = |after: usize| completed.outside.iter().all(|(_, violated)| after <= *violated);
+            found.broken = completed.broken.iter().copied().filter(|(_, after)| is_required(*after)).collect();
+            return (found, coverage);
         }
         let rounds = match &found.mismatch {
             Some(Mismatch { round, what: What::Message(_) | What::State | What::Coin, .. }) => *round,
-            _ => recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0),
+            _ => case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0),
         };
-        found.broken = self.broken_in_model(self.start(inputs, parameters, recordings, &[]).system, recordings, rounds);
+        found.broken = self.broken_in_model(self.start(case, Pass::Plain).system, case.recordings, rounds);
         (found, coverage)
     }
 
-    fn replay(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording], alive: &[bool], assumes: bool) -> Examined {
-        let mut run = self.start(inputs, parameters, recordings, if assumes { &self.safety } else { &[] });
+    fn replay(&self, case: &Case<'_, P>, alive: &[bool], pass: Pass) -> Examined {
+        let mut run = self.start(case, pass);
         run.properties();
-        let rounds = recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
+        let rounds = case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
         let mut boxes = Default::default();
         for _ in 0..rounds {
             if let Err(mismatch) = run.round(&mut boxes) {
                 // From here on it is another execution.
-                run.findings.mismatch = Some(mismatch);
+                run.findings.mismatch = mismatch;
                 return (run.findings, run.coverage);
             }
         }
@@ -178,14 +208,9 @@ impl<P: Specified> Oracle<P> {
         (run.findings, run.coverage)
     }
 
-    /// The first states. `safety` are the predicates that are looked at.
-    fn start<'a>(
-        &'a self,
-        inputs: &[P::Input],
-        parameters: &'a P::Parameters,
-        recordings: &'a [Recording],
-        safety: &'a [Spec<P>],
-    ) -> Run<'a, P> {
+    /// The first states.
+    fn start<'a>(&'a self, case: &Case<'a, P>, pass: Pass) -> Run<'a, P> {
+        let Case { inputs, parameters, recordings, forged } = *case;
         let n = inputs.len();
         let coordinator = P::coordinator(Phase::new(0), n, parameters);
         let mut tossed = vec![];
@@ -196,6 +221,7 @@ impl<P: Specified> Oracle<P> {
             state
         };
         let system = System::start(Pid::all(n).zip(inputs).map(first).collect(), parameters.clone());
+        let system = if forged.byzantine.is_empty() { system } else { system.without(forged.byzantine.clone()) };
         let relates = self.properties.iter().any(|property| property.run.speaks() == Speaks::Step);
         Run {
             oracle: self,
@@ -206,7 +232,10 @@ impl<P: Specified> Oracle<P> {
             heard: [None, None],
             tossed,
             bytes: vec![],
-            safety,
+            safety: if pass == Pass::Plain { &[] } else { &self.safety },
+            forged,
+            is_benign: P::faults(parameters) == Faults::Benign,
+            pass,
             findings: Findings::default(),
             coverage: Coverage::default(),
         }
@@ -228,36 +257,47 @@ struct Run<'a, P: Process> {
     bytes: Vec<u8>,
     /// The safety predicates that are looked at.
     safety: &'a [Spec<P>],
+    forged: &'a Forged,
+    is_benign: bool,
+    pass: Pass,
     findings: Findings,
     coverage: Coverage,
 }
 
 impl<P: Specified> Run<'_, P> {
-    fn round(&mut self, boxes: &mut <P::Rounds as Rounds<P>>::Boxes) -> Result<(), Mismatch> {
+    /// Executes the next round. It fails with a mismatch, or without one if an absent process has no next state.
+    fn round(&mut self, boxes: &mut <P::Rounds as Rounds<P>>::Boxes) -> Result<(), Option<Mismatch>> {
         let round = self.system.round();
-        if !self.safety.is_empty() {
-            self.hear(round, &[]);
+        if !self.safety.is_empty() || self.pass == Pass::Completed {
+            if self.is_benign {
+                self.hear(round, &[])
+            } else {
+                self.hear_with_faults(round)
+            }
             self.predicates(round);
         }
+        let continued = if self.pass == Pass::Completed { self.continued().ok_or(None)? } else { vec![] };
         if let Some(old) = &mut self.old {
             let (states, number, kernel) = old.parts_mut();
             states.clone_from_slice(self.system.states());
             *number = round;
             kernel.refill(self.system.kernel().iter().copied());
         }
-        let Run { oracle, system, recordings, parameters, tossed, bytes, .. } = self;
+        let Run { oracle, system, recordings, parameters, tossed, bytes, forged, .. } = self;
         let tossed = if round == 0 { tossed } else { &[][..] };
-        let step = Step { system, recordings, parameters, tossed, bytes, round, chooses: oracle.chooses };
+        let step = Step { system, recordings, parameters, tossed, bytes, round, chooses: oracle.chooses, forged };
         let covered = P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
         self.findings.process_rounds += covered.judged_rounds;
         if self.findings.outside.is_empty() {
             self.coverage.add(&covered);
         }
-        let (_, number, kernel) = self.system.parts_mut();
+        let (states, number, kernel) = self.system.parts_mut();
+        continued.into_iter().for_each(|(p, state)| states[p.index()] = state);
         *number = round + 1;
         if let [Some(heard), _] = &mut self.heard {
             let heard = &*heard.data_mut();
-            kernel.retain(|q| heard.active.contains(q) && heard.active.all(|p| heard.heard[p.index()].contains(q)));
+            let speaks = |q: &Pid| heard.active.contains(q) || heard.byzantine.contains(q);
+            kernel.retain(|q| speaks(q) && heard.active.all(|p| heard.heard[p.index()].contains(q)));
         } else {
             let records = || self.recordings.iter().filter_map(|recording| recording.rounds.get(round));
             kernel.retain(|q| records().all(|record| record.heard.binary_search_by_key(q, |(q, _)| *q).is_ok()));
@@ -305,12 +345,8 @@ impl<P: Specified> Run<'_, P> {
         for predicate in self.safety {
             if !self.holds(predicate) {
                 self.outside(predicate.name, round);
+                self.findings.mismatch = self.findings.mismatch.take().or_else(|| self.untimely(predicate, round));
             }
-        }
-        // With Byzantine faults the predicates cover only honest processes, and an absent process counts as one of the faulty.
-        let absent = self.recordings.iter().filter(|recording| recording.rounds.len() <= round).count();
-        if matches!(P::faults(self.parameters), Faults::Byzantine { at_most } if absent > at_most) {
-            self.outside("few are faulty", round);
         }
     }
 
@@ -325,7 +361,7 @@ impl<P: Specified> Run<'_, P> {
         let rounds = |p: &Pid| self.recordings[p.index()].rounds.len();
         let Some(round) = survivors.iter().map(rounds).min() else { return false };
         let knows = |recording: &Recording| recording.forwarded.len() > recording.lost;
-        let has_outputs = |p: &Pid| self.system[*p].settled() || knows(&self.recordings[p.index()]);
+        let has_outputs = |p: &Pid| self.system.states()[p.index()].settled() || knows(&self.recordings[p.index()]);
         if survivors.iter().any(|p| self.system[*p].halted()) || survivors.iter().all(has_outputs) {
             return false;
         }
@@ -352,7 +388,8 @@ impl<P: Specified> Run<'_, P> {
                 }
                 let (field, found) = told;
                 let own = |state: &P| state.to_datum().field(field).is_some_and(|value| value.to_string() == *found);
-                if !self.system.states().iter().any(own) {
+                let mut correct = Pid::all(self.recordings.len()).filter(|q| !self.forged.faulty.contains(q));
+                if !correct.any(|q| own(&self.system.states()[q.index()])) {
                     let expected = "an output that some process computed in its own rounds".into();
                     let (round, found) = (recording.rounds.len(), found.clone());
                     self.findings.mismatch = Some(Mismatch { process: p, round, what: What::Forwarded(field.clone()), expected, found });
@@ -363,18 +400,6 @@ impl<P: Specified> Run<'_, P> {
         }
     }
 }
-
-/// What a process sees in a round that it recorded.
-fn context<P: Process>(recordings: &[Recording], parameters: &P::Parameters, round: usize, p: Pid) -> ContextOf<P> {
-    let (n, phase) = (recordings.len(), Phase::new(round / P::Rounds::len()));
-    let coordinator = P::coordinator(phase, n, parameters);
-    let recording = &recordings[p.index()];
-    Context::new(p, n, round, phase, coordinator, parameters.clone())
-        .with_coin(recording.coin(round))
-        .with_request(recording.request(round))
-}
-
-type ContextOf<P> = Context<<P as State>::Parameters, <P as State>::Request>;
 
 /// Whether round `k` of a phase may wait without limit.
 pub(crate) fn may_block<P: Process>(k: usize) -> bool {
@@ -412,118 +437,6 @@ impl<P: Process> RoundVisitor<P> for Waits<'_, '_, P> {
             }
             R::ready(&system[*p], mailbox, &context(*p)) == Progress::Block
         })
-    }
-}
-
-/// One round of the processes that recorded it, in place; what it covers.
-struct Step<'a, P: Process> {
-    system: &'a mut System<P>,
-    recordings: &'a [Recording],
-    parameters: &'a P::Parameters,
-    /// The processes that have already read their coin.
-    tossed: &'a [Pid],
-    bytes: &'a mut Vec<u8>,
-    round: usize,
-    chooses: bool,
-}
-
-/// What a process sends in a round.
-struct Sent<M> {
-    outbox: Outbox<M>,
-    /// The digest of the message, if it is a broadcast.
-    digest: Option<u64>,
-    /// Whether it looked at its coin for it.
-    tossed: bool,
-    /// Whether it read a request for it.
-    has_read: bool,
-}
-
-impl<P: Process> Step<'_, P> {
-    fn digest<T: Value>(&mut self, value: &T) -> u64 {
-        self.bytes.clear();
-        value.encode(self.bytes);
-        digest_bytes(self.bytes)
-    }
-
-    fn mismatch(&self, process: Pid, what: What, expected: String, found: u64) -> Mismatch {
-        Mismatch { process, round: self.round, what, expected, found: format!("{found:016x}") }
-    }
-
-    /// The outbox of each process that some process heard.
-    fn sent<R: Round<P>>(&mut self) -> Result<Vec<Option<Sent<R::Message>>>, Mismatch> {
-        let (recordings, round) = (self.recordings, self.round);
-        let mut sent: Vec<Option<Sent<R::Message>>> = recordings.iter().map(|_| None).collect();
-        let records = Pid::all(recordings.len()).zip(recordings).filter_map(|(p, recording)| Some((p, recording.rounds.get(round)?)));
-        for (p, (q, found)) in records.flat_map(|(p, record)| record.heard.iter().map(move |heard| (p, heard))) {
-            if sent[q.index()].is_some() {
-                continue;
-            }
-            let ends = recordings[q.index()].rounds.len();
-            if ends < round {
-                return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} has not left round {ends}"), *found));
-            }
-            if self.system[*q].halted() {
-                return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} has halted"), *found));
-            }
-            let context = context::<P>(recordings, self.parameters, round, *q);
-            let outbox = R::send(&self.system[*q], &context);
-            let digest = if let Outbox::Broadcast(message) = &outbox { Some(self.digest(message)) } else { None };
-            sent[q.index()] = Some(Sent { outbox, digest, tossed: context.drew_coin(), has_read: context.consumed_request().is_some() });
-        }
-        Ok(sent)
-    }
-}
-
-impl<P: Process> RoundVisitor<P> for Step<'_, P> {
-    type Output = Result<Coverage, Mismatch>;
-
-    fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>) -> Self::Output {
-        let (sent, mut covered) = (self.sent::<R>()?, Coverage::default());
-        for (p, recording) in Pid::all(self.recordings.len()).zip(self.recordings) {
-            let Some(record) = recording.rounds.get(self.round) else { continue };
-            mailbox.clear();
-            for (q, found) in &record.heard {
-                let Some(Sent { outbox, digest, .. }) = &sent[q.index()] else {
-                    unreachable!("`sent` covers every process that was heard")
-                };
-                let Some(message) = outbox.message_to(p) else {
-                    return Err(self.mismatch(p, What::Message(*q), format!("nothing, because {q} sends {p} nothing"), *found));
-                };
-                let expected = digest.unwrap_or_else(|| self.digest(message));
-                if expected != *found {
-                    return Err(self.mismatch(p, What::Message(*q), format!("{expected:016x}"), *found));
-                }
-                mailbox.deliver(*q, message.clone());
-            }
-            let mut context = context::<P>(self.recordings, self.parameters, self.round, p);
-            if R::may_block() && R::ready(&self.system[p], mailbox, &context) == Progress::Block {
-                return Err(self.mismatch(p, What::State, "none yet, because `ready` returns `Block`".into(), record.state));
-            }
-            if self.chooses && record.state != NO_DIGEST {
-                // The search copies its context, which would count as reading the request.
-                let scratch = self::context::<P>(self.recordings, self.parameters, self.round, p);
-                let seed = recorded_seed::<P, R>(&self.system[p], mailbox, &scratch, record.state);
-                context = context.with_choices(seed.map(Tape::seeded));
-            }
-            R::update(&mut self.system.parts_mut().0[p.index()], mailbox, &context);
-            if record.state != NO_DIGEST {
-                self.bytes.clear();
-                self.system[p].encode(self.bytes);
-                let expected = digest_bytes(self.bytes);
-                if expected != record.state {
-                    return Err(self.mismatch(p, What::State, format!("{expected:016x}"), record.state));
-                }
-            }
-            let tossed = || context.drew_coin() || self.tossed.contains(&p) || sent[p.index()].as_ref().is_some_and(|sent| sent.tossed);
-            if record.coin.is_none() && tossed() {
-                let (expected, found) = ("a coin, because the algorithm reads it".into(), "none".into());
-                return Err(Mismatch { process: p, round: self.round, what: What::Coin, expected, found });
-            }
-            let has_read = context.consumed_request().is_some() || sent[p.index()].as_ref().is_some_and(|sent| sent.has_read);
-            covered.judged_rounds += 1;
-            covered.requests_read += u64::from(has_read);
-        }
-        Ok(covered)
     }
 }
 

@@ -5,22 +5,27 @@
 
 mod long_lived;
 mod schedule;
+mod stall;
 
 pub use crate::task::Task;
 
+use crate::adversary::{Adversary, Liars};
 use crate::agenda::Agenda;
 use crate::chance::Chance;
 use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired, MS, Window, windows};
+use crate::faulty;
 use crate::liveness::{endless, obliged, promises_outputs};
-use crate::machine::{Back, Crash, Life, Machine, Member, member};
+use crate::machine::{Back, Crash, Life, Machine, Member, config, member};
 use crate::network::Network;
-use crate::oracle::{Findings, Oracle, Recording};
+use crate::oracle::{Case, Findings, Forged, Oracle, Recording};
 use crate::plan::Plan;
 use crate::told;
+use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
 use heardof_core::{Pid, Process};
-use heardof_node::{Alarm, InstanceId, LongLived};
+use heardof_node::faulty::Lie;
+use heardof_node::{Alarm, Config, InstanceId, LongLived, Node};
 use schedule::starts;
 
 /// How long the survivors have to decide once everything is healed: so many round time-outs. A time-out that has grown takes long to go
@@ -105,38 +110,49 @@ pub(crate) struct Setup<'a, P: Process> {
     pub(crate) rounds: usize,
     /// What requests are drawn from.
     pub(crate) requests: &'a [P::Request],
+    pub(crate) liars: Liars,
 }
 
 impl<P: Process> Setup<'_, P> {
     fn without_requests(promises_outputs: bool) -> Self {
-        Setup { passes_on: true, promises_outputs, long_lived: None, rounds: 0, requests: &[] }
+        Setup { passes_on: true, promises_outputs, long_lived: None, rounds: 0, requests: &[], liars: Liars::default() }
     }
 }
 
-/// Runs a plan with instances that decide once, and without requests. [`judged`](crate::judged) runs any algorithm.
+/// Runs a plan with instances that decide once, without requests and without lies. [`judged`](crate::judged) runs any algorithm.
 pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
     run_with(plan, task, &Setup::without_requests(oracle.promises_outputs), oracle).0
 }
 
 pub(crate) fn run_with<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, oracle: &Oracle<P>) -> (Outcome, Coverage) {
-    let mut coverage = Coverage::default();
-    let outcome = run_members(plan, task, setup, &mut |instance, recordings, alive| {
-        let (mut findings, covered) = oracle.examine(&task.inputs[instance], &task.parameters, recordings, alive);
-        if findings.outside.is_empty() || setup.long_lived.is_some() {
+    let (mut coverage, parameters, faults) = (Coverage::default(), &task.parameters, P::faults(&task.parameters));
+    let is_synchronous = matches!(faults, Faults::Byzantine { at_most: 1.. }) && plan.grace == plan.timeout;
+    let is_timely = is_synchronous && plan.weather.kinds().next().is_none();
+    let (outcome, lies) = run_members(plan, task, setup, &mut |instance, recordings, alive, forged| {
+        let forged = &Forged { byzantine: oracle.byzantine(parameters, &forged.faulty, alive), is_timely, ..forged };
+        let case = Case { inputs: &task.inputs[instance], parameters, recordings, forged };
+        let (mut findings, covered) = oracle.examine(&case, alive);
+        if findings.outside.is_empty() || setup.long_lived.is_some() || faults != Faults::Benign {
             coverage.add(&covered);
         }
+        coverage.forged_delivered += forged.messages.len() as u64;
         // One instance of each run: it is executed once more.
         let whole = instance == 0 && findings.mismatch.is_none() && findings.outside.is_empty();
-        findings.bound = whole.then(|| oracle.bound(&task.inputs[instance], &task.parameters, recordings));
+        findings.bound = whole.then(|| oracle.bound_of(&case));
         findings
     });
-    let told = if outcome.forgot.is_none() { told::broken(task, oracle) } else { vec![] };
+    coverage.add(&lies);
+    coverage.faulty_runs = u64::from(!setup.liars.members.is_empty());
+    let byzantine = oracle.byzantine(parameters, &setup.liars.members, &outcome.alive);
+    let told = if outcome.forgot.is_none() { told::broken(task, oracle, &byzantine) } else { vec![] };
     (Outcome { told, ..outcome }, coverage)
 }
 
 /// Runs a plan as [`run`] does. Returns each process's recording of one instance, and whether it survived.
 pub fn recordings<P: Specified>(plan: &Plan, task: &Task<P>, instance: usize) -> (Vec<Recording>, Vec<bool>) {
-    recordings_with(plan, task, &Setup::without_requests(promises_outputs::<P>(P::heardof_text().as_ref())), instance)
+    let setup = Setup::without_requests(promises_outputs::<P>(P::heardof_text().as_ref()));
+    let (recordings, alive, _) = recordings_with(plan, task, &setup, instance);
+    (recordings, alive)
 }
 
 pub(crate) fn recordings_with<P: Specified>(
@@ -144,35 +160,49 @@ pub(crate) fn recordings_with<P: Specified>(
     task: &Task<P>,
     setup: &Setup<'_, P>,
     instance: usize,
-) -> (Vec<Recording>, Vec<bool>) {
+) -> (Vec<Recording>, Vec<bool>, Forged) {
     let mut kept = Default::default();
-    run_members(plan, task, setup, &mut |judged, recordings, alive| {
+    run_members(plan, task, setup, &mut |judged, recordings, alive, forged| {
         if judged == instance {
-            kept = (recordings.to_vec(), alive.to_vec());
+            kept = (recordings.to_vec(), alive.to_vec(), forged);
         }
         Findings::default()
     });
     kept
 }
 
-/// What the oracle says of an instance, of these recordings and survivors.
-type Judge<'a> = &'a mut dyn FnMut(usize, &[Recording], &[bool]) -> Findings;
+/// What the oracle says of an instance, of these recordings, survivors and lies.
+type Judge<'a> = &'a mut dyn FnMut(usize, &[Recording], &[bool], Forged) -> Findings;
 
-fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, judge: Judge<'_>) -> Outcome {
+/// Returns the outcome, and how often each lie was told.
+fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, judge: Judge<'_>) -> (Outcome, Coverage) {
     if let Some(settings) = setup.long_lived {
         return long_lived::run(plan, task, setup, settings, judge);
     }
-    let members = (0..plan.n).map(|k| member(plan, task, setup.passes_on, setup.requests, k)).collect();
-    let mut world = World { most_events: if endless::<P>() { ENOUGH } else { u64::MAX }, ..World::new(plan, members) };
+    let (liars, mut lies) = (&setup.liars, Coverage::default());
+    let member = |k: usize| match liars.members.contains(&Pid::new(k)) {
+        false => member(plan, task, setup.passes_on, setup.requests, k),
+        true => {
+            let config = Config { passes_on: setup.passes_on, ..config(plan, k, 0) };
+            Box::new(faulty::member(&config, &liars.behaviour(plan.seed), &task.parameters, &task.inputs, &Node::<P>::new))
+        }
+    };
+    let world = World::new(plan, (0..plan.n).map(member).collect(), Adversary::new::<P>(liars, plan.n, plan.seed));
+    let mut world = World { most_events: if endless::<P>() { ENOUGH } else { u64::MAX }, ..world };
     world.storm();
-    world.calm(&|alive| obliged::<P>(alive, &task.parameters, setup.promises_outputs));
-    world.judge(judge)
+    world.calm(&|alive| obliged::<P>(alive, &liars.members, &task.parameters, setup.promises_outputs));
+    if setup.promises_outputs && !liars.members.is_empty() {
+        world.look_for_stalls(P::Rounds::len());
+    }
+    world.count_lies(&mut lies);
+    (world.judge(judge), lies)
 }
 
 struct World<'a> {
     plan: &'a Plan,
     machines: Vec<Machine<'a>>,
     network: Network,
+    adversary: Option<Adversary<'a>>,
     windows: Vec<Window>,
     /// Which instances begin together, from the first one up to the second, and when.
     starts: Vec<(u64, u64, u64)>,
@@ -189,11 +219,13 @@ struct World<'a> {
     now: u64,
     /// When a node last had something to tell.
     news: u64,
+    /// The processes and instances whose rounds have stopped in the calm, if that was examined.
+    stalled: Vec<(usize, usize)>,
     outcome: Outcome,
 }
 
 impl<'a> World<'a> {
-    fn new(plan: &'a Plan, members: Vec<Box<dyn Member + 'a>>) -> World<'a> {
+    fn new(plan: &'a Plan, members: Vec<Box<dyn Member + 'a>>, adversary: Option<Adversary<'a>>) -> World<'a> {
         let mut outcome = Outcome::default();
         let machine = |(k, member)| Machine::new(plan, member, k, &mut outcome.fired);
         let machines = members.into_iter().enumerate().map(machine).collect();
@@ -202,6 +234,7 @@ impl<'a> World<'a> {
             plan,
             machines,
             network: Network::new(plan.seed, plan.n, &plan.weather, &windows, plan.timeout),
+            adversary,
             windows,
             starts: starts(plan),
             agenda: Agenda::new(plan.n, plan.turn),
@@ -213,6 +246,7 @@ impl<'a> World<'a> {
             most_events: u64::MAX,
             now: 0,
             news: 0,
+            stalled: vec![],
             outcome,
         };
         world.schedule();
@@ -229,6 +263,7 @@ impl<'a> World<'a> {
         // A paused process resumes only at the planned end of its pause, so silence before then does not count.
         self.news = self.windows.drain(..).map(|window| window.until).fold(self.now, u64::max);
         self.network.heal();
+        self.adversary.iter_mut().for_each(Adversary::heal);
         for p in 0..self.plan.n {
             let machine = &mut self.machines[p];
             (machine.busy, machine.crash) = (0, None);
@@ -257,9 +292,21 @@ impl<'a> World<'a> {
         self.outcome.excuse = self.outcome.excuse.take().or_else(|| obliged(&self.alive()).err());
     }
 
-    /// For each process, whether it is up or will restart.
+    /// For each process, whether it is correct, and is up or will restart.
     fn alive(&self) -> Vec<bool> {
-        self.machines.iter().map(|m| m.life != Life::Gone).collect()
+        self.machines.iter().enumerate().map(|(p, m)| m.life != Life::Gone && !self.is_faulty(p)).collect()
+    }
+
+    fn is_faulty(&self, p: usize) -> bool {
+        self.adversary.as_ref().is_some_and(|adversary| adversary.liars.members.contains(&Pid::new(p)))
+    }
+
+    fn count_lies(&self, coverage: &mut Coverage) {
+        let Some(adversary) = &self.adversary else { return };
+        adversary.count(coverage);
+        for lie in Lie::OF_MEMBERS {
+            coverage.count_lie(*lie, self.machines.iter().map(|machine| machine.member.times(*lie)).sum());
+        }
     }
 
     /// Lets things happen, up to this time or until it is over.
@@ -289,6 +336,7 @@ impl<'a> World<'a> {
         let (waits, mut acts) = (self.waits(p), false);
         for event in events.drain(..) {
             match (self.machines[p].life, event) {
+                (_, Event::Crash(_)) if self.is_faulty(p) => {}
                 (Life::Up, Event::Crash(crash)) => self.machines[p].crash = Some(crash),
                 (Life::Up, event) => match waits {
                     Some(until) => self.postpone(until, p, event),
@@ -445,11 +493,12 @@ impl<'a> World<'a> {
 
     /// Hands up to so many frames to the network.
     fn send(&mut self, p: usize, mut left: u64) {
-        let World { machines, network, agenda, frame, spare, now, outcome, .. } = self;
+        let World { machines, network, adversary, agenda, frame, spare, now, outcome, .. } = self;
         while left > 0
             && let Some(to) = machines[p].member.poll_transmit(frame)
         {
             left -= 1;
+            adversary.iter_mut().for_each(|adversary| adversary.intercept(Pid::new(p), to, frame));
             network.send(*now, p, to.index(), frame, &mut outcome.fired, |arrival, frame| {
                 let mut bytes = spare.pop().unwrap_or_default();
                 arrival.copy(frame, &mut bytes);
@@ -478,10 +527,12 @@ impl<'a> World<'a> {
         self.outcome.alive = self.alive();
         for instance in 0..self.plan.slots as usize {
             let recordings: Vec<Recording> = self.machines.iter_mut().map(|m| std::mem::take(&mut m.recordings[instance])).collect();
-            self.outcome.findings.push(judge(instance, &recordings, &self.outcome.alive));
+            let forged = self.adversary.as_ref().map(|adversary| adversary.forged(instance as u64, &recordings));
+            self.outcome.findings.push(judge(instance, &recordings, &self.outcome.alive, forged.unwrap_or_default()));
         }
         for (p, machine) in self.machines.iter().enumerate() {
             let open = machine.member.decided().iter().enumerate().filter(|(_, decided)| machine.life != Life::Gone && !**decided);
+            let open = open.filter(|(instance, _)| self.stalled.is_empty() || self.stalled.contains(&(p, *instance)));
             self.outcome.undecided.extend(open.map(|(instance, _)| (Pid::new(p), instance as u64)));
             let violation = machine.durability.as_ref().and_then(|durability| durability.violation);
             self.outcome.recoveries.extend(violation.map(|violation| (Pid::new(p), violation.to_string())));

@@ -2,7 +2,9 @@
 //!
 //! Example: the application offers `Add`, waits until the algorithm has read it, and later offers `Remove`.
 
+use crate::adversary::Liars;
 use crate::chance::Chance;
+use crate::faulty;
 use crate::machine::{Member, config};
 use crate::plan::Plan;
 use crate::requests::Requests;
@@ -27,16 +29,23 @@ struct Service<'a, P: Process> {
 /// The processes of one instance, with these inputs. In one instance of three the nodes do not rest between phases.
 pub fn members<'a, P: Process>(
     plan: &Plan,
-    inputs: &'a [P::Input],
+    inputs: &'a Vec<P::Input>,
     parameters: &'a P::Parameters,
     settings: LongLived,
     pool: &'a [P::Request],
+    liars: &Liars,
 ) -> Vec<Box<dyn Member + 'a>> {
     let mut chance = Chance::of(plan.seed, 9102);
     let settings = if chance.below(3) == 0 { settings.without_rest() } else { settings };
     // A node skips fewer phases for a retried request.
     let attempt = *chance.of_these(&[Attempt::First, Attempt::Retry]);
     let member = |(k, input)| -> Box<dyn Member + 'a> {
+        if liars.members.contains(&Pid::new(k)) {
+            let (inputs, start) = (std::slice::from_ref(inputs), |config| Node::<P>::long_lived(config, settings));
+            let mut member = faulty::member(&config(plan, k, 0), &liars.behaviour(plan.seed), parameters, inputs, &start);
+            member.propose(0, INSTANCE);
+            return Box::new(member);
+        }
         let node = Node::<P>::long_lived(config(plan, k, 0), settings).expect("a plan has processes and a time-out");
         Box::new(Hosted { node, app: Service { input, parameters, settings, attempt, requests: Requests::new(plan, k, pool, plan.burst) } })
     };

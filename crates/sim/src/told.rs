@@ -10,13 +10,15 @@ use heardof_node::InstanceId;
 
 /// The properties that the reported outputs violate, by instance. These properties depend only on inputs and on outputs that never change
 /// once set, so the time of each report does not matter.
-pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>) -> Vec<(InstanceId, &'static str)> {
+pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>, byzantine: &Set<Pid>) -> Vec<(InstanceId, &'static str)> {
     let (told, parameters, mut broken) = (task.told.borrow(), &task.parameters, vec![]);
     let instances: Set<InstanceId> = told.iter().map(|(instance, ..)| *instance).collect();
     for instance in instances.iter().copied() {
         let inputs = &task.inputs[instance as usize];
         let (n, first) = (inputs.len(), first::<P>(inputs, parameters));
-        let at = |states: &[P]| System::at(states.to_vec(), first.clone(), 0, parameters.clone(), Pid::all(n).collect());
+        let at = |states: &[P]| {
+            System::at(states.to_vec(), first.clone(), 0, parameters.clone(), Pid::all(n).collect()).without(byzantine.clone())
+        };
         let (mut states, mut knows) = (first.clone(), vec![false; n]);
         let mut fails = |old: Option<&System<P>>, now: &System<P>| {
             let asked = oracle.told.iter().filter(|property| (property.run.speaks() == Speaks::Step) == old.is_some());
@@ -52,7 +54,7 @@ mod tests {
         let judged = |told: &[(u64, usize, u64)]| {
             let told = told.iter().map(|(instance, p, v)| (*instance, Pid::new(*p), OneThirdRule { x: 9, decision: Some(*v) }));
             let task = Task { inputs: vec![vec![1, 2, 2]; 2], parameters: (), told: told.collect::<Vec<_>>().into() };
-            broken(&task, &Oracle::<OneThirdRule<u64>>::default())
+            broken(&task, &Oracle::<OneThirdRule<u64>>::default(), &Set::new())
         };
         assert_eq!(judged(&[(0, 0, 2), (0, 2, 2), (1, 1, 1), (0, 0, 2)]), [], "instances may differ, and who comes back is told again");
         assert_eq!(judged(&[(0, 0, 2), (1, 0, 2), (1, 2, 1)]), [(1, "agreement")]);

@@ -7,15 +7,28 @@ use crate::plan::Plan;
 use crate::run::recordings_with;
 use heardof_core::Pid;
 use heardof_core::spec::Specified;
-use heardof_core::trace::{Header, Trace};
+use heardof_core::trace::{Forgeries, Header, Received, Trace};
+use heardof_node::faulty::Forger;
 
 /// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is not recorded.
 pub fn traces<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>) {
+    let (traces, alive, _) = traces_with_forgeries(plan, choices, instance);
+    (traces, alive)
+}
+
+/// As [`traces`], with the forged and altered messages that a replay needs. Faulty members have no trace.
+pub fn traces_with_forgeries<P: Specified>(plan: &Plan, choices: &Choices<P>, instance: usize) -> (Vec<Trace>, Vec<bool>, Forgeries) {
     let (task, setup) = (choices.task(plan), choices.setup(plan));
-    let (recorded, alive) = recordings_with(plan, &task, &setup, instance);
+    let (recorded, alive, forged) = recordings_with(plan, &task, &setup, instance);
     let inputs = &task.inputs[instance];
     let headers = Pid::all(plan.n).map(|p| Header::of::<P>(FINGERPRINT, "simulated", p, plan.n, &task.parameters, &inputs[p.index()]));
-    (headers.zip(recorded).map(|(header, recording)| trace(header, recording)).collect(), alive)
+    let correct = headers.zip(recorded).filter(|(header, _)| !forged.faulty.contains(&header.id));
+    let (mut forgeries, forger) = (Forgeries::of(forged.faulty.clone()), Forger::new::<P>(plan.n, plan.seed));
+    for ((round, to, from), bytes) in &forged.messages {
+        let (message, _) = forger.decode(*round as u64, bytes).expect("only decoded messages are kept");
+        forgeries.insert(*to, Received::new(*round, *from, message.to_string()));
+    }
+    (correct.map(|(header, recording)| trace(header, recording)).collect(), alive, forgeries)
 }
 
 fn trace(header: Header, recording: Recording) -> Trace {

@@ -53,7 +53,7 @@ impl Plan<'_> {
             holds: ran.assessment.verdict() == Verdict::Holds,
             remarks: rest.chain(outside(&ran.found.replay)).collect(),
             reproduce: self.command(),
-            run: drawn(self.entry, &ran.traces, &ran.found.replay, &|p| !ran.processes[p].killed)?,
+            run: drawn(self.entry, &ran.traces, &ran.forgeries, &ran.found.replay, &|p| !ran.processes[p].killed)?,
         })
     }
 

@@ -9,7 +9,7 @@ use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Compiled, Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
-use heardof_core::trace::{self, Trace};
+use heardof_core::trace::{self, Forgeries, Trace};
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Map, Phase, Pid, Set, Sort};
 use std::cell::Cell;
@@ -71,8 +71,8 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
     Ok(teller.run)
 }
 
-/// The run of these traces, which can be replayed. A process without a trace took no step; `alive` are those that were not killed.
-pub fn traces(machine: &dyn Compiled, traces: &[Trace], alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
+/// The run of these traces, which can be replayed. A process without a trace is faulty or took no step; `alive` are those that were not killed.
+pub fn traces(machine: &dyn Compiled, traces: &[Trace], forgeries: &Forgeries, alive: &dyn Fn(usize) -> bool) -> Result<Run, Stuck> {
     let Some(first) = traces.first() else { return Ok(Run::default()) };
     let (a, n) = (machine.algorithm(), first.header.n);
     let parameters = read(&first.header.parameters, &a.parameters)?;
@@ -86,23 +86,28 @@ pub fn traces(machine: &dyn Compiled, traces: &[Trace], alive: &dyn Fn(usize) ->
         teller.states[p.index()] = Some(state);
     }
     for round in 0..traces.iter().map(|trace| trace.rounds.len()).max().unwrap_or(0) {
-        let one = |p: usize| of(p).map_or(Ok(Given::default()), |trace| given(trace, round, &a.request));
+        let one = |p: usize| of(p).map_or(Ok(Given::default()), |trace| given(trace, round, a, forgeries));
         teller.round(round, &(0..n).map(one).collect::<Result<Vec<_>, _>>()?)?;
     }
     for p in 0..n {
-        teller.run.processes[p].end = end(of(p), alive(p));
+        let process = &mut teller.run.processes[p];
+        process.byzantine = forgeries.faulty().contains(&Pid::new(p));
+        process.end = end(of(p), alive(p)).filter(|_| !process.byzantine);
     }
     Ok(teller.run)
 }
 
-fn given(trace: &Trace, round: usize, request: &Sort) -> Result<Given, Stuck> {
+fn given(trace: &Trace, round: usize, a: &Algorithm, forgeries: &Forgeries) -> Result<Given, Stuck> {
+    let message = &a.rounds[round % a.rounds.len()].message;
+    let forged = |(q, _): &(Pid, u64)| Some(read(forgeries.get(round, trace.header.id, *q)?, message).map(|message| (*q, message)));
     let came_back = trace.recovered.contains(&round);
-    let asked = |text: &Option<String>| text.as_ref().map(|text| read(text, request)).transpose();
+    let asked = |text: &Option<String>| text.as_ref().map(|text| read(text, &a.request)).transpose();
     Ok(match (trace.rounds.get(round), &trace.sending) {
         (Some(record), _) => Given {
             part: Part::Acts,
             came_back,
             heard: record.heard.iter().map(|(q, _)| *q).collect(),
+            forged: record.heard.iter().filter_map(forged).collect::<Result<_, _>>()?,
             coin: record.coin,
             digest: Some(record.state),
             request: asked(&record.request)?,

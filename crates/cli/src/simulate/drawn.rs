@@ -91,9 +91,9 @@ fn telling(judged: &Judged) -> usize {
 /// A run as a page tells it.
 fn story(subject: &Subject<'_>, judged: &Judged, campaign: &Campaign<'_>, reproduce: Reproduce<'_>) -> Result<Story, Failure> {
     let instance = telling(judged);
-    let (traces, alive) = subject.typed().traces(&judged.plan, instance, campaign)?;
+    let (traces, alive, forgeries) = subject.typed().traces_with_forgeries(&judged.plan, instance, campaign)?;
     let undrawn = |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", subject.entry.name));
-    let mut run = tell::traces(&*subject.entry.machine, &traces, &|p| alive[p]).map_err(undrawn)?;
+    let mut run = tell::traces(&*subject.entry.machine, &traces, &forgeries, &|p| alive[p]).map_err(undrawn)?;
     if let Some(findings) = judged.outcome.findings.get(instance) {
         let broken = findings.broken.iter().map(|(name, after)| Mark { after: *after, process: None, says: format!("✗ {name}") });
         run.marks.extend(broken);

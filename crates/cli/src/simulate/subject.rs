@@ -2,12 +2,14 @@
 //!
 //! Example: if Raft never reads a request, its log stays empty. No run fails then, but the verdict is `UNDECIDED`.
 
+use super::lies;
 use crate::registry::Entry;
 use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::lifetime::{Lifetime, promises_outputs, reads_requests};
+use heardof_node::faulty::Lie;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
 use heardof_sim::{Coverage, Plan, Tally};
 use serde_json::{Value, json};
@@ -19,8 +21,10 @@ pub struct Subject<'a> {
     pub lifetime: Lifetime,
     /// The length of its first instance, if it is long-lived.
     rounds: usize,
-    /// The algorithm with the length that `--rounds` gives.
-    with_rounds: Option<Box<dyn Typed>>,
+    /// The lies that its runs may have.
+    pub lies: Vec<Lie>,
+    /// The algorithm with the length that `--rounds` gives, and the lies that `--faults` allows.
+    adjusted: Option<Box<dyn Typed>>,
     reads_requests: bool,
     /// Whether it has a property, or else an invariant, which then takes its place.
     has_properties: bool,
@@ -84,10 +88,11 @@ impl fmt::Display for Untested {
 }
 
 impl<'a> Subject<'a> {
-    pub fn new(entry: &'a Entry, rounds: Option<u32>) -> Result<Subject<'a>, Failure> {
+    pub fn new(entry: &'a Entry, rounds: Option<u32>, allowed: &[Lie]) -> Result<Subject<'a>, Failure> {
         let rounds = rounds.map(|rounds| rounds as usize);
         let refused = || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
         let with_rounds = rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
+        let adjusted = with_rounds.as_deref().unwrap_or(&*entry.typed).with_lies(allowed).or(with_rounds);
         let a = entry.machine.algorithm();
         let (lifetime, has) = (Lifetime::of(a), |wanted: &dyn Fn(&SpecKind) -> bool| a.specs.iter().any(|spec| wanted(&spec.kind)));
         let promises_outputs = !lifetime.is_long_lived() && promises_outputs(a);
@@ -97,7 +102,8 @@ impl<'a> Subject<'a> {
             entry,
             lifetime,
             rounds: rounds.unwrap_or(DEFAULT_ROUNDS),
-            with_rounds,
+            lies: lies::of_model(entry, allowed),
+            adjusted,
             reads_requests: reads_requests(a),
             has_properties: has(&|kind| matches!(kind, SpecKind::Property | SpecKind::Invariant(_))),
             has_termination: has(&|kind| *kind == SpecKind::Termination),
@@ -109,7 +115,7 @@ impl<'a> Subject<'a> {
 
     /// What simulates it.
     pub fn typed(&self) -> &dyn Typed {
-        self.with_rounds.as_deref().unwrap_or(&*self.entry.typed)
+        self.adjusted.as_deref().unwrap_or(&*self.entry.typed)
     }
 
     pub fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
@@ -133,11 +139,12 @@ impl<'a> Subject<'a> {
     pub fn describe(&self, plan: &Plan) -> String {
         let who = if plan.hostile { "all processes" } else { "one process" };
         let requests = if self.reads_requests { format!("bursts of {} requests to {who}, ", plan.burst) } else { String::new() };
+        let liars = if self.lies.is_empty() { String::new() } else { format!("; {}", self.typed().liars(plan)) };
         if !self.lifetime.is_long_lived() {
-            return format!("{requests}{plan}");
+            return format!("{requests}{plan}{liars}");
         }
         let disks = if plan.durable { "with disks" } else { "without disks" };
-        format!("n = {}, {} instances, {requests}{disks}, faults: {}", plan.n, plan.slots, plan.weather)
+        format!("n = {}, {} instances, {requests}{disks}, faults: {}{liars}", plan.n, plan.slots, plan.weather)
     }
 
     /// What each run executes.
@@ -160,6 +167,15 @@ impl<'a> Subject<'a> {
         }
     }
 
+    pub fn print_lies(&self, runs: &Runs) {
+        let Some(coverage) = runs.coverage.as_ref().filter(|_| !self.lies.is_empty()) else { return };
+        let delivered = grouped(coverage.forged_delivered.into());
+        match self.lies[..] {
+            [Lie::Alter] => println!("{delivered} altered messages were delivered"),
+            _ => println!("{} runs had faulty members; {delivered} of their messages were delivered", grouped(coverage.faulty_runs.into())),
+        }
+    }
+
     pub fn print_requests(&self, runs: &Runs) {
         if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.reads_requests) {
             println!("{} requests read", grouped(coverage.requests_read.into()));
@@ -173,6 +189,9 @@ impl<'a> Subject<'a> {
         result["requests_read"] = json!(coverage.map(|coverage| coverage.requests_read));
         result["judged_process_rounds"] = json!(coverage.map(|coverage| coverage.judged_rounds));
         result["violated_assumptions"] = json!(coverage.map(|coverage| &coverage.violated));
+        result["lies"] = coverage.iter().flat_map(|coverage| self.lies.iter().map(|lie| lies::json(coverage, *lie))).collect();
+        result["faulty_runs"] = json!(coverage.map(|coverage| coverage.faulty_runs));
+        result["forged_delivered"] = json!(coverage.map(|coverage| coverage.forged_delivered));
         result["untested"] = json!(self.untested(runs).map(|why| why.to_string()));
         result["left_to_check"] = json!(self.left_to_check);
         result

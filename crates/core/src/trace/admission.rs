@@ -1,7 +1,8 @@
 //! Checks that recordings are those of one run of one algorithm, and reads their texts as values.
 
-use super::Trace;
 use super::report::{Outcome, ReplayError};
+use super::{Forgeries, Trace};
+use crate::Pid;
 use crate::datum::{Datum, Sort};
 use crate::ir::Algorithm;
 
@@ -30,14 +31,20 @@ pub(super) fn one_run<'a>(algorithm: &str, traces: &'a [Trace], fingerprint: u64
             return Err(ReplayError::Duplicate { process: h.id, sources: [other.source.clone(), trace.source.clone()] });
         }
     }
-    for trace in traces {
+    Ok(by_process)
+}
+
+/// Every process that was heard has a trace, or is one of at most `tolerated` faulty ones whose messages are known.
+pub(super) fn all_senders(by_process: &[Option<&Trace>], forgeries: &Forgeries, tolerated: usize) -> Result<(), ReplayError> {
+    for trace in by_process.iter().flatten() {
         for record in &trace.rounds {
-            if let Some((q, _)) = record.heard.iter().find(|(q, _)| by_process[q.index()].is_none()) {
+            let is_forged = |q: Pid| forgeries.faulty().len() <= tolerated && forgeries.get(record.round, trace.header.id, q).is_some();
+            if let Some((q, _)) = record.heard.iter().find(|(q, _)| by_process[q.index()].is_none() && !is_forged(*q)) {
                 return Err(ReplayError::Missing { process: *q, heard_by: trace.header.id, round: record.round });
             }
         }
     }
-    Ok(by_process)
+    Ok(())
 }
 
 /// What became of a process before its first round.

@@ -27,6 +27,10 @@ pub(super) trait Model {
     fn output(&self, p: Pid, field: &str) -> Option<Datum>;
     /// Runs `send` for round `k` of the phase, and delivers the messages for `receivers`. Returns the digest of each.
     fn send(&mut self, k: usize, at: &Moment<'_>, receivers: &[Pid]) -> Result<Vec<(Pid, u64)>, Stuck>;
+    /// Delivers a message that `send` did not compute. Returns its digest.
+    fn deliver(&mut self, k: usize, from: Pid, to: Pid, message: &Datum) -> Result<u64, Stuck>;
+    /// From now on the specification does not cover these processes, and they have no state.
+    fn exclude(&mut self, byzantine: &Set<Pid>);
     /// Runs `update` on what was delivered, with the choices that lead to the digest `recorded`. Returns the digest of the new state, or
     /// [`NO_DIGEST`] if none was recorded.
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck>;
@@ -91,6 +95,13 @@ impl Model for Untyped<'_> {
         let put = |p: Pid, message| _ = self.mailboxes[p.index()].deliver(at.id, message);
         deliver(&outbox, receivers, |message| self.machine.digest_message(k, message), put)
     }
+    fn deliver(&mut self, k: usize, from: Pid, to: Pid, message: &Datum) -> Result<u64, Stuck> {
+        self.mailboxes[to.index()].deliver(from, message.clone());
+        self.machine.digest_message(k, message)
+    }
+    fn exclude(&mut self, byzantine: &Set<Pid>) {
+        self.system.byzantine = byzantine.clone();
+    }
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck> {
         let (state, mailbox) = (&mut self.system.now[at.id.index()], std::mem::take(&mut self.mailboxes[at.id.index()]));
         *state = recorded_update(self.machine, k, state, &mailbox, at, recorded)?;
@@ -152,6 +163,12 @@ impl<P: Process> Model for InPlace<P> {
     fn send(&mut self, k: usize, at: &Moment<'_>, receivers: &[Pid]) -> Result<Vec<(Pid, u64)>, Stuck> {
         P::Rounds::visit(k, &mut Default::default(), Sending { model: self, k, at, receivers })
     }
+    fn deliver(&mut self, k: usize, from: Pid, to: Pid, message: &Datum) -> Result<u64, Stuck> {
+        P::Rounds::visit(k, &mut self.mailboxes[to.index()], Forging(from, message))
+    }
+    fn exclude(&mut self, byzantine: &Set<Pid>) {
+        self.system = self.system.without(byzantine.clone());
+    }
     fn update(&mut self, k: usize, at: &Moment<'_>, recorded: u64) -> Result<u64, Stuck> {
         let state = &mut self.system.parts_mut().0[at.id.index()];
         P::Rounds::visit(k, &mut self.mailboxes[at.id.index()], Updating { state, at, recorded, bytes: &mut self.bytes })
@@ -206,6 +223,19 @@ impl<P: Process> RoundVisitor<P> for Delivering<'_> {
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>) {
         let message = self.1.downcast_mut::<Option<R::Message>>().and_then(Option::take);
         mailbox.deliver(self.0, message.expect("sender and receiver visit the same round"));
+    }
+}
+
+/// The sender, and a message of the visited round that it need not have sent.
+struct Forging<'a>(Pid, &'a Datum);
+
+impl<P: Process> RoundVisitor<P> for Forging<'_> {
+    type Output = Result<u64, Stuck>;
+    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>) -> Self::Output {
+        let message: R::Message = typed(self.1)?;
+        let digest = crate::value::digest(&message);
+        mailbox.deliver(self.0, message);
+        Ok(digest)
     }
 }
 

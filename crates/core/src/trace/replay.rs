@@ -12,17 +12,21 @@
 //!    has ended is *continued*: it executes the remaining rounds with heard-of sets that the safety predicates allow, and no recorded
 //!    process hears it. A process without a recording gets the input of another. The result is an execution of the model that contains
 //!    the run, so a violation in it refutes the claim. Where the predicates fail, the evaluation of claims ends.
+//!
+//! The messages of faulty processes come from the [`Forgeries`], and must be ones that the model allows. With Byzantine faults the
+//! specification does not cover these processes. With value faults they are continued, and their messages count as altered.
 
-use super::admission::{one_run, outcome, value};
+use super::admission::{all_senders, one_run, outcome, value};
 use super::claims::{Budget, Claims};
 use super::model::{InPlace, Model, Start, Untyped};
 use super::report::{Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What};
 use super::round::Recorded;
-use super::{NO_DIGEST, RoundRecord, Trace};
+use super::{Forgeries, NO_DIGEST, RoundRecord, Trace};
 use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
 use crate::ir::{Speaks, SpecKind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
+use crate::process::Faults;
 use crate::spec::Specified;
 use crate::system::SystemData;
 use crate::{Phase, Pid, Set};
@@ -46,12 +50,13 @@ pub struct Replayer<'a> {
     machine: &'a dyn Compiled,
     start: Start,
     budget: Option<Budget<'a>>,
+    forgeries: Option<&'a Forgeries>,
 }
 
 impl<'a> Replayer<'a> {
     /// Replays on untyped states, and evaluates no claim.
     pub fn new(machine: &'a dyn Compiled) -> Self {
-        Replayer { machine, start: Untyped::start, budget: None }
+        Replayer { machine, start: Untyped::start, budget: None, forgeries: None }
     }
     /// Replays on states of `P`, in place. The machine must be that of `P`.
     #[must_use]
@@ -63,6 +68,11 @@ impl<'a> Replayer<'a> {
     pub fn with_claims(self, budget: Budget<'a>) -> Self {
         Replayer { budget: Some(budget), ..self }
     }
+    /// Takes the messages of faulty processes, and altered ones, from `forgeries`.
+    #[must_use]
+    pub fn with_forgeries(self, forgeries: &'a Forgeries) -> Self {
+        Replayer { forgeries: Some(forgeries), ..self }
+    }
     /// Replays `traces`, recorded by processes with this [`fingerprint`](super::fingerprint).
     pub fn run(self, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
         let mut run = Run::admit(self, traces, fingerprint)?;
@@ -70,6 +80,10 @@ impl<'a> Replayer<'a> {
         let mut recorded = Recorded::new(run.traces.len());
         for round in 0..run.found.replay.rounds {
             recorded.read(&run.traces, round, &self.machine.algorithm().request)?;
+            if let Some(forgeries) = self.forgeries.filter(|_| run.faults != Faults::Benign) {
+                let rounds = &self.machine.algorithm().rounds;
+                recorded.read_forged(&run.traces, round, forgeries, &rounds[round % rounds.len()].message)?;
+            }
             run.round(round, &recorded).map_err(|why| ReplayError::Stuck { round: Some(round), why })?;
         }
         Ok(run.finish())
@@ -87,6 +101,7 @@ struct Run<'a> {
     model: Box<dyn Model + 'a>,
     /// By process.
     traces: Vec<Option<&'a Trace>>,
+    faults: Faults,
     /// The numbers of the safety predicates among the specification functions.
     safety: Vec<usize>,
     /// The heard-of sets of the previous round, as recorded.
@@ -109,13 +124,30 @@ fn specs_of(machine: &dyn Compiled, kind: &SpecKind) -> Vec<usize> {
     machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == *kind).map(|(k, _)| k).collect()
 }
 
+/// The processes that the specification does not cover, if every sender is accounted for.
+fn byzantine(traces: &[Option<&Trace>], forgeries: &Forgeries, faults: Faults) -> Result<Set<Pid>, ReplayError> {
+    let (Faults::Value { at_most } | Faults::Byzantine { at_most }) = faults else {
+        return all_senders(traces, &Forgeries::default(), 0).map(|()| Set::new());
+    };
+    all_senders(traces, forgeries, at_most)?;
+    let is_tolerated = matches!(faults, Faults::Byzantine { .. }) && forgeries.faulty().len() <= at_most;
+    Ok(forgeries.faulty().filter(|p| is_tolerated && traces.get(p.index()).is_some_and(Option::is_none)))
+}
+
 impl<'a> Run<'a> {
-    fn admit(Replayer { machine, start, budget }: Replayer<'a>, all: &'a [Trace], fingerprint: u64) -> Result<Self, ReplayError> {
+    fn admit(
+        Replayer { machine, start, budget, forgeries }: Replayer<'a>,
+        all: &'a [Trace],
+        fingerprint: u64,
+    ) -> Result<Self, ReplayError> {
         let algorithm = machine.algorithm();
         let traces = one_run(&algorithm.name, all, fingerprint)?;
         let n = traces.len();
         let stuck = |why| ReplayError::Stuck { round: None, why };
         let parameters = value(&all[0].source, "parameters", &all[0].header.parameters, &algorithm.parameters)?;
+        let faults = machine.faults(&parameters).map_err(stuck)?;
+        let byzantine = byzantine(&traces, forgeries.unwrap_or(&Forgeries::default()), faults)?;
+        let is_absent = |p: &Pid| traces[p.index()].is_none() && !byzantine.contains(p);
         let coordinator = machine.coordinator(Phase::new(0), n, &parameters).map_err(stuck)?;
         let read = |trace: &Trace| value(&trace.source, "input", &trace.header.input, &algorithm.input);
         let inputs = traces.iter().map(|trace| read(trace.unwrap_or(&all[0]))).collect::<Result<Vec<Datum>, _>>()?;
@@ -127,15 +159,18 @@ impl<'a> Run<'a> {
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
         let mut processes: Vec<(&Datum, &Moment<'_>)> = inputs.iter().zip(&moments).collect();
         let (mut model, mut outside) = (start(machine, &processes), None);
-        if let (Err(_), Some(absent)) = (&model, traces.iter().position(Option::is_none)) {
+        if model.is_err() && traces.iter().any(Option::is_none) {
             // `init` refuses a borrowed input. A process without a trace was never heard, so the comparison can do with any state of it.
             let known = processes[all[0].header.id.index()];
             (0..n).filter(|p| traces[*p].is_none()).for_each(|p| processes[p] = known);
-            (model, outside) = (start(machine, &processes), Some(Outside::Absent { process: Pid::new(absent), round: 0 }));
+            (model, outside) =
+                (start(machine, &processes), Pid::all(n).find(is_absent).map(|process| Outside::Absent { process, round: 0 }));
         }
-        let model = model.map_err(stuck)?;
+        let mut model = model.map_err(stuck)?;
         let init_drew = moments.iter().map(|at| at.drew.get()).collect();
         let first: Vec<Datum> = Pid::all(n).map(|p| model.state(p)).collect();
+        let has_all_states = !Pid::all(n).any(|p| is_absent(&p));
+        model.exclude(&byzantine);
         let safety = specs_of(machine, &SpecKind::Safety);
         let predicate = |k: &usize| Predicate { name: algorithm.specs[*k].name.clone(), checked: 0, violated: vec![] };
         let replay = Replay {
@@ -147,17 +182,18 @@ impl<'a> Run<'a> {
             outcomes: all.iter().map(|t| outcome(t, algorithm, &first[t.header.id.index()])).collect::<Result<_, _>>()?,
             predicates: safety.iter().map(predicate).collect(),
         };
-        let last = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine: Set::new() };
+        let last = SystemData { now: first.clone(), first, round: 0, parameters, kernel: Pid::all(n).collect(), byzantine };
         Ok(Run {
             machine,
             model,
+            faults,
             safety,
             before: None,
             completed_before: None,
             init_drew,
             halted: vec![None; n],
             digests: vec![None; n],
-            has_all_states: traces.iter().all(Option::is_some),
+            has_all_states,
             claims: budget.map(|budget| Claims::new(algorithm, budget, replay.rounds)),
             found: Findings {
                 replay,
@@ -173,7 +209,7 @@ impl<'a> Run<'a> {
 
     /// Evaluates the assumptions and the claims about the first state.
     fn begin(&mut self) -> Result<(), Stuck> {
-        for p in Pid::all(self.traces.len()) {
+        for p in Pid::all(self.traces.len()).filter(|p| !self.found.last.byzantine.contains(p)) {
             self.halted[p.index()] = self.model.halted(p)?.then_some(0);
         }
         if !self.is_judging() {
@@ -200,7 +236,7 @@ impl<'a> Run<'a> {
     }
 
     fn is_running(&self, p: Pid) -> bool {
-        self.halted[p.index()].is_none()
+        self.halted[p.index()].is_none() && !self.found.last.byzantine.contains(&p)
     }
 
     fn differ(&mut self, process: Pid, round: usize, what: What, expected: String, found: String) {
@@ -220,28 +256,29 @@ impl<'a> Run<'a> {
             Moment { id, n, round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
         };
         let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
-        let heard: Vec<Set<Pid>> = recorded.heard.iter().map(|heard| heard.filter(|q| self.is_running(*q))).collect();
+        let (heard, safe) = self.heard_of_sets(k, recorded, &moments);
         let now = HeardOfData {
-            safe: heard.clone(),
+            safe,
             heard,
             coins: recorded.coins.clone(),
             active: recorded.acting.filter(|p| self.is_running(*p)),
-            byzantine: Set::new(),
+            byzantine: self.found.last.byzantine.clone(),
             round,
             kernel_before: self.found.last.kernel.clone(),
             parameters: parameters.clone(),
         };
         self.predicates(&now)?;
         let halted_in_run = Pid::all(n).filter(|p| self.halted[p.index()].is_some_and(|before| before <= self.recorded_rounds(*p))).count();
-        self.found.replay.complete_rounds += usize::from(now.active.len() + halted_in_run == n);
+        self.found.replay.complete_rounds += usize::from(now.active.len() + now.byzantine.len() + halted_in_run == n);
         self.found.replay.process_rounds += recorded.acting.len();
 
         let absent: Vec<Pid> = Pid::all(n).filter(|p| self.is_running(*p) && !now.active.contains(p)).collect();
-        self.complete(k, &now, &absent, &moments);
+        self.check_forged(k, round, recorded);
+        self.complete(k, &now, &absent, &moments, recorded);
         if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
             claims.select(&mut *self.model, round + 1);
         }
-        let digests = self.send(k, &now, &now.active.iter().copied().collect::<Vec<_>>(), &moments)?;
+        let digests = self.send(k, &now, &now.active.iter().copied().collect::<Vec<_>>(), &moments, recorded)?;
         for p in recorded.acting.iter() {
             self.compare_messages(*p, round, &digests[p.index()]);
         }
@@ -263,11 +300,55 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
+    /// HO(p) and SHO(p) for each process. Unless faults are benign, a correct process that sent nothing counts as heard.
+    fn heard_of_sets(&self, k: usize, recorded: &Recorded<'_>, moments: &[Moment<'_>]) -> (Vec<Set<Pid>>, Vec<Set<Pid>>) {
+        let is_forged = |q: Pid, p: Pid| recorded.forged.contains_key(&(q, p));
+        let of = |(p, heard): (Pid, &Set<Pid>)| heard.filter(|q| self.is_running(*q) && !is_forged(*q, p));
+        let mut safe: Vec<Set<Pid>> = Pid::all(moments.len()).zip(&recorded.heard).map(of).collect();
+        if self.faults != Faults::Benign && !self.safety.is_empty() {
+            let has_entered = |q: Pid, round| self.is_running(q) && self.traces[q.index()].is_some_and(|trace| trace.rounds.len() >= round);
+            for at in moments.iter().filter(|at| has_entered(at.id, at.round)) {
+                let Ok(outbox) = self.machine.send(k, &self.model.state(at.id), &at.clone()) else { continue };
+                let unaddressed = recorded.acting.iter().filter(|p| outbox.message_to(**p).is_none() && !is_forged(at.id, **p));
+                unaddressed.for_each(|p| safe[p.index()].insert(at.id));
+            }
+        }
+        let mut heard = safe.clone();
+        recorded.forged.keys().for_each(|(q, p)| heard[p.index()].insert(*q));
+        (heard, safe)
+    }
+
+    /// Reports the forged messages that no execution of the model has.
+    fn check_forged(&mut self, k: usize, round: usize, recorded: &Recorded<'_>) {
+        let (sort, n) = (&self.machine.algorithm().rounds[k].message, self.traces.len());
+        for ((q, p), message) in &recorded.forged {
+            let mut is_outside = false;
+            message.occurrences(sort, &crate::Sort::Pid, &mut |id| is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n));
+            if is_outside {
+                self.differ(*p, round, What::Message(*q), format!("a message with process ids below {n}"), message.to_string());
+            }
+        }
+    }
+
     /// Delivers what `receivers` hear. Returns, for each process, its senders with the digests of their messages.
-    fn send(&mut self, k: usize, sets: &HeardOfData, receivers: &[Pid], moments: &[Moment<'_>]) -> Result<Vec<Vec<(Pid, u64)>>, Stuck> {
+    fn send(
+        &mut self,
+        k: usize,
+        sets: &HeardOfData,
+        receivers: &[Pid],
+        moments: &[Moment<'_>],
+        recorded: &Recorded<'_>,
+    ) -> Result<Vec<Vec<(Pid, u64)>>, Stuck> {
         let mut digests = vec![vec![]; moments.len()];
         for at in moments {
-            let hearers: Vec<Pid> = receivers.iter().copied().filter(|p| sets.heard[p.index()].contains(&at.id)).collect();
+            let all = receivers.iter().copied().filter(|p| sets.heard[p.index()].contains(&at.id));
+            let (hearers, deceived): (Vec<Pid>, Vec<Pid>) = all.partition(|p| sets.safe[p.index()].contains(&at.id));
+            for p in deceived {
+                // A continued process gets the forgery that another one has recorded.
+                let any = || recorded.forged.iter().find(|((q, _), _)| *q == at.id).map(|(_, message)| message);
+                let message = recorded.forged.get(&(at.id, p)).or_else(any).expect("only forged messages are heard and not safe");
+                digests[p.index()].push((at.id, self.model.deliver(k, at.id, p, message)?));
+            }
             // Only messages that are heard are computed: a process whose recording ends in a panic of `send` must not panic here.
             if !hearers.is_empty() {
                 self.model.send(k, at, &hearers)?.into_iter().for_each(|(p, digest)| digests[p.index()].push((at.id, digest)));
@@ -282,7 +363,7 @@ impl<'a> Run<'a> {
 
     fn compare_messages(&mut self, p: Pid, round: usize, digests: &[(Pid, u64)]) {
         for (q, found) in &self.record(p, round).heard {
-            let rounds = self.recorded_rounds(*q);
+            let rounds = if self.traces[q.index()].is_some() { self.recorded_rounds(*q) } else { round };
             let expected = match digests.iter().find(|(sender, _)| sender == q) {
                 Some(_) if rounds < round => format!("nothing, because the trace of {q} ends before round {rounds}"),
                 Some((_, digest)) if digest == found => continue,
@@ -360,7 +441,7 @@ impl<'a> Run<'a> {
     }
 
     /// Finds heard-of sets for the `absent` processes that the safety predicates allow, and delivers their messages.
-    fn complete(&mut self, k: usize, recorded: &HeardOfData, absent: &[Pid], moments: &[Moment<'_>]) {
+    fn complete(&mut self, k: usize, recorded: &HeardOfData, absent: &[Pid], moments: &[Moment<'_>], given: &Recorded<'_>) {
         if !self.is_judging() || absent.is_empty() && self.safety.is_empty() {
             return;
         }
@@ -368,7 +449,7 @@ impl<'a> Run<'a> {
         let with = |set: &Set<Pid>, own: bool| {
             let mut sets = HeardOfData { active: running.clone(), ..recorded.clone() };
             absent.iter().for_each(|p| sets.heard[p.index()] = set.iter().copied().chain(own.then_some(*p)).collect());
-            sets.safe.clone_from(&sets.heard);
+            absent.iter().for_each(|p| sets.safe[p.index()] = sets.heard[p.index()].difference(&sets.byzantine));
             sets
         };
         // The kernel stays the recorded one, because each candidate contains a recorded heard-of set.
@@ -380,7 +461,7 @@ impl<'a> Run<'a> {
         let found = candidates.find(is_allowed);
         // Copies, so that a coin that is read only for these messages is not expected in the recording.
         let copies = moments.to_vec();
-        self.completed_before = found.filter(|sets| self.send(k, sets, absent, &copies).is_ok());
+        self.completed_before = found.filter(|sets| self.send(k, sets, absent, &copies, given).is_ok());
         if self.completed_before.is_none() {
             let round = recorded.round;
             let violated = self.found.replay.predicates.iter().find(|predicate| predicate.violated.last() == Some(&round));

@@ -1,10 +1,11 @@
 //! What the recordings say of one round: who executed it, and with which heard-of set, coin and request.
 
-use super::Trace;
 use super::admission::value;
 use super::report::ReplayError;
+use super::{Forgeries, Trace};
 use crate::datum::{Datum, Sort};
 use crate::{Pid, Set};
+use std::collections::BTreeMap;
 
 /// The choices of the adversary and of the applications in a round, by process.
 pub(super) struct Recorded<'a> {
@@ -14,11 +15,31 @@ pub(super) struct Recorded<'a> {
     pub(super) coins: Vec<bool>,
     /// As text and as a value.
     pub(super) requests: Vec<Option<(&'a str, Datum)>>,
+    /// The forged and altered messages, by sender and receiver.
+    pub(super) forged: BTreeMap<(Pid, Pid), Datum>,
 }
 
 impl<'a> Recorded<'a> {
     pub(super) fn new(n: usize) -> Self {
-        Recorded { acting: Set::new(), heard: vec![Set::new(); n], coins: vec![false; n], requests: vec![None; n] }
+        Recorded { acting: Set::new(), heard: vec![Set::new(); n], coins: vec![false; n], requests: vec![None; n], forged: BTreeMap::new() }
+    }
+
+    /// Reads the forged messages of the round that was read last. They have the sort `message`.
+    pub(super) fn read_forged(
+        &mut self,
+        traces: &[Option<&Trace>],
+        round: usize,
+        forgeries: &Forgeries,
+        message: &Sort,
+    ) -> Result<(), ReplayError> {
+        self.forged.clear();
+        for trace in traces.iter().flatten() {
+            let p = trace.header.id;
+            for (q, text) in self.heard[p.index()].iter().filter_map(|q| Some((*q, forgeries.get(round, p, *q)?))) {
+                self.forged.insert((q, p), value(&trace.source, "message", text, message)?);
+            }
+        }
+        Ok(())
     }
 
     /// Moves on to `round`. A request that stays the same over several rounds is parsed once.

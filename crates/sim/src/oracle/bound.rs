@@ -5,11 +5,11 @@
 //! decided. The count starts again after a phase that violates an `eventually_always` predicate. If the termination property does not
 //! require outputs, the property itself is evaluated.
 
-use super::{Oracle, Recording, Run, context, is_true};
+use super::{Case, Forged, Oracle, Pass, Recording, Run, is_true};
 use heardof_core::ir::EVENTUALLY_ALWAYS;
-use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
+use heardof_core::process::Rounds;
 use heardof_core::spec::Specified;
-use heardof_core::{Mailbox, Pid, Set};
+use heardof_core::{Pid, Set};
 
 /// The result of checking the bound in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,19 +26,29 @@ impl<P: Specified> Oracle<P> {
     /// Counts the good phases of an instance whose recordings replay and satisfy the safety predicates. A process that has retired, crashed
     /// or never joined gets the heard-of set of another process, and no process hears it.
     pub fn bound(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording]) -> Bound {
+        self.bound_of(&Case { inputs, parameters, recordings, forged: &Forged::default() })
+    }
+
+    /// As [`Oracle::bound`], of the correct processes.
+    pub(crate) fn bound_of(&self, case: &Case<'_, P>) -> Bound {
+        let Case { inputs, recordings, forged, .. } = *case;
         if self.stages == 0 {
-            let is_reached = !self.promises_outputs && !self.termination.is_empty() && self.terminates_in(inputs, parameters, recordings);
+            let is_reached = !self.promises_outputs && !self.termination.is_empty() && self.terminates_in(case);
             return if is_reached { Bound::Kept } else { Bound::Open };
         }
-        let mut run = self.start(inputs, parameters, recordings, &[]);
+        let mut run = self.start(case, Pass::Plain);
         let (names, mut boxes, mut reached) = (P::Rounds::names(), Default::default(), 0);
         let phases = recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0) / P::Rounds::len();
         for phase in 0..phases {
             let (mut good, mut keeps_stage) = (true, true);
             for (k, name) in names.iter().enumerate() {
-                let silent = P::Rounds::visit(k, &mut boxes, Silent(&run));
-                run.hear(phase * P::Rounds::len() + k, &silent);
-                run.hears_in_absence();
+                let round = phase * P::Rounds::len() + k;
+                if run.is_benign {
+                    run.hear(round, &run.silent(false));
+                    run.hears_in_absence();
+                } else {
+                    run.hear_with_faults(round);
+                }
                 let is_good_for =
                     |stage| self.liveness.iter().all(|predicate| !predicate.kind.constrains(stage, name) || run.holds(predicate));
                 good &= is_good_for(reached + 1);
@@ -49,7 +59,8 @@ impl<P: Specified> Oracle<P> {
             }
             reached = if keeps_stage { reached + usize::from(good) } else { 0 };
             if good && reached == self.stages {
-                let there = |p: &Pid| recordings[p.index()].rounds.len() >= (phase + 1) * P::Rounds::len();
+                let has_recorded = |p: &Pid| recordings[p.index()].rounds.len() >= (phase + 1) * P::Rounds::len();
+                let there = |p: &Pid| has_recorded(p) && !forged.byzantine.contains(p);
                 if !self.promises_outputs {
                     return self.termination_bound(&run, Pid::all(inputs.len()).filter(|p| !there(p)).collect());
                 }
@@ -61,15 +72,16 @@ impl<P: Specified> Oracle<P> {
     }
 
     /// Whether the termination property holds after some recorded round. Without a bound, a run cannot show more than that.
-    fn terminates_in(&self, inputs: &[P::Input], parameters: &P::Parameters, recordings: &[Recording]) -> bool {
-        let (mut run, mut boxes) = (self.start(inputs, parameters, recordings, &[]), Default::default());
-        let complete = recordings.iter().map(|recording| recording.rounds.len()).min().unwrap_or(0);
+    fn terminates_in(&self, case: &Case<'_, P>) -> bool {
+        let (mut run, mut boxes) = (self.start(case, Pass::Plain), Default::default());
+        let correct = Pid::all(case.inputs.len()).filter(|p| !case.forged.byzantine.contains(p));
+        let complete = correct.map(|p| case.recordings[p.index()].rounds.len()).min().unwrap_or(0);
         (0..complete).any(|_| run.round(&mut boxes).is_ok() && self.termination_bound(&run, Set::new()) == Bound::Kept)
     }
 
     /// Evaluates the termination property on the processes that are not `absent`.
     fn termination_bound(&self, run: &Run<'_, P>, absent: Set<Pid>) -> Bound {
-        let (is_complete, present) = (absent.is_empty(), run.system.without(absent));
+        let (is_complete, present) = (absent.is_subset(&run.forged.byzantine), run.system.without(absent.union(&run.forged.byzantine)));
         match self.termination.iter().all(|claim| is_true(|| claim.run.of_state(None, &present).unwrap_or(true))) {
             true => Bound::Kept,
             false if is_complete => Bound::Missed(Pid::new(0)),
@@ -90,23 +102,5 @@ impl<P: Specified> Run<'_, P> {
             data.safe[p.index()] = data.safe[here.index()].clone();
         }
         data.active.refill(Pid::all(data.heard.len()));
-    }
-}
-
-/// For each process, the processes that executed the round and sent it nothing. Hearing them changes nothing, so they count as heard.
-struct Silent<'a, 'b, P: Process>(&'a Run<'b, P>);
-
-impl<P: Specified> RoundVisitor<P> for Silent<'_, '_, P> {
-    type Output = Vec<Vec<Pid>>;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Self::Output {
-        let Run { system, recordings, parameters, .. } = self.0;
-        let (round, mut silent) = (system.round(), vec![vec![]; recordings.len()]);
-        for q in Pid::all(recordings.len()).filter(|q| recordings[q.index()].rounds.len() > round) {
-            let outbox = R::send(&system[q], &context::<P>(recordings, parameters, round, q));
-            for p in Pid::all(recordings.len()).filter(|p| outbox.message_to(*p).is_none()) {
-                silent[p.index()].push(q);
-            }
-        }
-        silent
     }
 }

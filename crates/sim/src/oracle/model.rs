@@ -8,13 +8,13 @@
 //! Example: every process is done after the first round. p2 crashes in it, so p2 is not done when p0 and p1 are. In the model p2 hears the
 //! same messages, and is done as well.
 //!
-//! With Byzantine faults, absent processes count as Byzantine, and the properties do not apply to them.
+//! This is for benign faults. The module `faulty` completes the other runs.
 
 use super::{Oracle, Recording, is_true};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Boundary, SpecKind};
 use heardof_core::lockstep::{Choice, step_seeded};
-use heardof_core::process::{Faults, Process, Rounds};
+use heardof_core::process::{Process, Rounds};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::NO_DIGEST;
 use heardof_core::value::digest;
@@ -26,21 +26,13 @@ impl<P: Specified> Oracle<P> {
     pub(super) fn broken_in_model(&self, start: System<P>, recordings: &[Recording], rounds: usize) -> Vec<(&'static str, usize)> {
         let (mut system, mut before, mut broken) = (start, None, vec![]);
         self.properties_of(None, &system, &mut broken);
-        let may_lie = matches!(P::faults(system.parameters()), Faults::Byzantine { .. });
         for round in 0..rounds {
             let gone: Set<Pid> = Pid::all(recordings.len()).filter(|p| recordings[p.index()].rounds.len() <= round).collect();
-            let next = if may_lie {
-                let choice = recorded(&system, recordings).with_acting(Pid::all(recordings.len()).filter(|p| !gone.contains(p)).collect());
-                self.complete(&system, &choice, recordings)
-            } else {
-                let Some((choice, heard)) = self.completed(&system, recordings, &gone, before.as_ref()) else { return broken };
-                before = Some(heard);
-                self.complete(&system, &choice, recordings)
-            };
+            let Some((choice, heard)) = self.completed(&system, recordings, &gone, before.as_ref()) else { return broken };
+            before = Some(heard);
             // The algorithm panics there, which is not a violation of a property.
-            let Some(next) = next else { return broken };
-            let byzantine = if may_lie { gone } else { Set::new() };
-            self.properties_of(Some(&system.without(byzantine.clone())), &next.without(byzantine), &mut broken);
+            let Some(next) = self.complete(&system, &choice, recordings) else { return broken };
+            self.properties_of(Some(&system), &next, &mut broken);
             system = next;
         }
         broken

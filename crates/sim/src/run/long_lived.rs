@@ -5,7 +5,9 @@
 //! order of events soon after the start. For example, a replica of a set that adds an element only once has one chance per instance.
 
 use super::{Event, Judge, Outcome, QUIET, Setup, World, mixed};
+use crate::adversary::Adversary;
 use crate::chance::Chance;
+use crate::coverage::Coverage;
 use crate::durability::Durability;
 use crate::faults::{FaultKind, FaultPlan, MS, windows};
 use crate::machine::Life;
@@ -13,7 +15,7 @@ use crate::oracle::may_block;
 use crate::plan::Plan;
 use crate::service;
 use crate::task::Task;
-use heardof_core::process::Rounds;
+use heardof_core::process::{Faults, Rounds};
 use heardof_core::{Pid, Process};
 use heardof_node::{InstanceId, LongLived};
 
@@ -32,22 +34,30 @@ const WAKE_UPS: u64 = 4;
 /// After the faults, no process runs more than this many phases while the others catch up.
 const CALM_PHASES: usize = 3;
 
-pub(super) fn run<P: Process>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, settings: LongLived, judge: Judge<'_>) -> Outcome {
-    let (phase, mut outcome) = (P::Rounds::len(), Outcome::default());
+pub(super) fn run<P: Process>(
+    plan: &Plan,
+    task: &Task<P>,
+    setup: &Setup<'_, P>,
+    settings: LongLived,
+    judge: Judge<'_>,
+) -> (Outcome, Coverage) {
+    let (phase, mut outcome, mut lies) = (P::Rounds::len(), Outcome::default(), Coverage::default());
     for (instance, inputs) in task.inputs.iter().enumerate() {
         let plan = Plan { seed: Chance::of(plan.seed, 30_000 + instance as u64).bits(), slots: 1, ..plan.clone() };
         let plan = if instance.is_multiple_of(ALL_FAULTS_EVERY) { plan } else { with_loss_only(plan) };
-        let mut world = World::new(&plan, service::members::<P>(&plan, inputs, &task.parameters, settings, setup.requests));
+        let members = service::members::<P>(&plan, inputs, &task.parameters, settings, setup.requests, &setup.liars);
+        let mut world = World::new(&plan, members, Adversary::new::<P>(&setup.liars, plan.n, plan.seed));
         world.machines.iter_mut().for_each(|machine| machine.durability = Some(Durability::default()));
         if instance > 0 {
             world.serve(setup.rounds.min(SHORT_PHASES * phase));
         } else {
             world.serve(setup.rounds);
-            world.resume(CALM_PHASES * phase, (0..phase).any(may_block::<P>));
+            world.resume(CALM_PHASES * phase, (0..phase).any(may_block::<P>), P::faults(&task.parameters));
         }
-        outcome.append(instance as InstanceId, world.judge(&mut |_, recordings, alive| judge(instance, recordings, alive)));
+        world.count_lies(&mut lies);
+        outcome.append(instance as InstanceId, world.judge(&mut |_, recordings, alive, forged| judge(instance, recordings, alive, forged)));
     }
-    outcome
+    (outcome, lies)
 }
 
 /// The plan with loss as its only fault, if it has loss, and with rounds that wait for every message that is not lost. The other faults test
@@ -91,14 +101,17 @@ impl World<'_> {
     }
 
     /// Ends the faults, and runs `rounds` more rounds. Unless the algorithm `may_block`, it is a failure if the rounds stop before that.
-    fn resume(&mut self, rounds: usize, may_block: bool) {
+    fn resume(&mut self, rounds: usize, may_block: bool, faults: Faults) {
         self.heal();
         self.news = self.news.max(self.now);
         let (last, quiet) = (self.furthest() + rounds, QUIET * self.plan.timeout);
         while !self.is_over(last) && self.now <= self.news + quiet {
             self.until(self.news + quiet + 1, &|world| world.is_over(last));
         }
-        if !self.is_over(last) && !may_block {
+        let absent = self.alive().iter().filter(|alive| !**alive).count();
+        // With Byzantine faults a round waits for all but f processes.
+        let are_too_few = matches!(faults, Faults::Byzantine { at_most: f @ 1.. } if absent > f);
+        if !self.is_over(last) && !may_block && !are_too_few {
             let running = Pid::all(self.plan.n).filter(|p| self.machines[p.index()].is_running());
             self.outcome.undecided.extend(running.map(|p| (p, 0)));
         }

@@ -125,7 +125,7 @@ fn traces_say_who_crashed_who_came_back_and_who_was_told() {
     let mut traces = [of(0, &[&[0, 1, 2], &[0, 1]]), of(1, &[&[0, 1], &[0, 1, 2]]), of(2, &[&[2]])];
     (traces[0].recovered, traces[0].end) = (vec![1], Some(trace::End::Retired(2)));
     traces[1].forwarded = vec![("decision".into(), "Some(5)".into())];
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &|p| p != 2).expect("no step is stuck");
+    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|p| p != 2).expect("no step is stuck");
 
     let ends: Vec<_> = run.processes.iter().map(|process| process.end.clone()).collect();
     let told = End::Told(vec![("decision".into(), "Some(5)".into())]);
@@ -139,16 +139,17 @@ fn traces_say_who_crashed_who_came_back_and_who_was_told() {
     assert_eq!(run.heard(), 5 + 1 + 2 + 3);
 
     // A process without a trace took no step, and one that is only behind has not crashed.
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces[..2], &|_| true);
+    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces[..2], &Forgeries::default(), &|_| true);
     assert!(run.is_ok_and(|run| run.processes[2].end == Some((0, End::Crashed)) && run.processes[2].start.is_empty()));
-    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &|_| true);
+    let run = super::traces(&native::<OneThirdRule<u64>>(), &traces, &Forgeries::default(), &|_| true);
     assert!(run.is_ok_and(|run| run.processes[2].end.is_none()));
 }
 
 #[test]
 fn messages_to_one_process_are_missed_by_no_other() {
     let of = |id: usize| trace(id, "Leader { first: p1, shortcut: false }", &id.to_string(), &[&[]]);
-    let run = super::traces(&native::<LastVoting<u64>>(), &[of(0), of(1), of(2)], &|_| true).expect("no step is stuck");
+    let run =
+        super::traces(&native::<LastVoting<u64>>(), &[of(0), of(1), of(2)], &Forgeries::default(), &|_| true).expect("no step is stuck");
     let missed: Vec<usize> = run.rounds[0].steps.iter().map(|step| step.missed.len()).collect();
     assert_eq!((missed, run.rounds[0].coordinator), (vec![0, 3, 0], Some(1)));
 }
