@@ -3,7 +3,7 @@
 pub mod parse;
 mod runs;
 
-pub use runs::{Bench, Certificates, Cluster, Replay, Run};
+pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 
 use clap::{Args as Arguments, Parser, Subcommand};
 use std::ops::RangeInclusive;
@@ -49,6 +49,9 @@ pub enum Command {
     Run(Run),
     /// Runs a local cluster of OS processes, prints decisions and the verdict
     Cluster(Cluster),
+    /// Runs a faulty member for `cluster`
+    #[command(hide = true)]
+    FaultyMember(FaultyMember),
     /// Creates TLS certificates for a cluster
     Certificates(Certificates),
     /// Replays recorded runs in lock-step and compares every local state
@@ -334,7 +337,7 @@ pub struct Simulate {
     /// `3,30,300` simulates each size separately and reports its cost per round
     #[arg(short, value_parser = parse::sizes, value_name = "SIZES")]
     pub n: Option<Sizes>,
-    /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value
+    /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value that tolerates the most faulty members
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
     pub parameters: Vec<String>,
     /// How many instances each run has [default: 20]
@@ -343,7 +346,7 @@ pub struct Simulate {
     /// How many rounds the first instance of a long-lived algorithm runs under faults. The others run for a few phases [default: 100]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub rounds: Option<u32>,
-    /// The kinds of fault to inject, such as `loss,crash`, or `none` [default: all]
+    /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, or `none` [default: all]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
     /// Starts no new run after this time, and reports the number of completed runs

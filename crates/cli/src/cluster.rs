@@ -1,5 +1,6 @@
 //! `cluster`: a local cluster of OS processes with injected faults; the run is checked and replayed.
 
+pub mod faulty;
 mod incarnations;
 mod inputs;
 mod process;
@@ -13,15 +14,16 @@ use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure};
 use crate::show::{json, now, program};
-use crate::simulate::lies::most_tolerant;
+use crate::simulate::lies::{default_parameters, most_tolerant};
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
-use heardof_core::Datum;
 use heardof_core::ir::lifetime::{Lifetime, reads_requests};
 use heardof_core::process::Faults;
 use heardof_core::trace::{Findings, Forgeries, Trace};
+use heardof_core::{Datum, Pid, Set};
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
+use heardof_sim::campaign::tolerated;
 use incarnations::{Kills, Lived, Lives};
 use process::Process;
 use serde_json::json;
@@ -41,6 +43,7 @@ struct Plan<'a> {
     args: &'a args::Cluster,
     inputs: &'a [Datum],
     parameters: &'a Datum,
+    faulty: &'a Set<Pid>,
     /// `None`: the processes decide once.
     long_lived: Option<LongRun>,
     seed: u64,
@@ -110,7 +113,8 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
 pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
     let (start, entry) = (now(), admitted(registry, args)?);
     let (long_lived, parameters) = (LongRun::of(entry, args)?, &instance(entry, args)?);
-    let inputs = &inputs::inputs(entry, args, parameters)?;
+    let faulty = &faulty::members(entry, args, parameters)?;
+    let inputs = &inputs::inputs(entry, args, parameters, faulty)?;
     let first_seed = args.seed.unwrap_or_else(|| u64::from(std::process::id()) << 16);
     let (mut verdicts, mut runs, mut below, mut kills, mut recovered) = (vec![], vec![], 0u64, Kills::default(), 0);
     let mut page = Page::new(&format!("{} cluster", program()));
@@ -119,7 +123,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         let base = args.keep.clone().unwrap_or_else(|| std::env::temp_dir().join(format!("heardof-{}-{seed}", std::process::id())));
         let folder = if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
         std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
-        let plan = Plan { entry, args, inputs, parameters, long_lived, seed, folder };
+        let plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
         let ran = plan.run()?;
         let holds = ran.assessment.verdict() == Verdict::Holds;
         verdicts.push(ran.assessment.verdict());
@@ -164,10 +168,14 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     Ok(verdict)
 }
 
-/// The parameters: those given, the others the first admissible ones that tolerate the most faults.
+/// The parameters: those given, the others the first admissible ones that tolerate the most faulty members.
 fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
-    let found = most_tolerant(entry, args.n, &given).map(|(parameters, _)| parameters);
+    let found = match args.faulty[..] {
+        [] => default_parameters(entry, args.n, &given),
+        // With value faults, the messages of a faulty member count as altered.
+        _ => most_tolerant(entry, args.n, &given, tolerated).map(|(parameters, _)| parameters),
+    };
     found.ok_or_else(|| no_parameters(entry, args.n, &args.parameters))
 }
 
@@ -200,8 +208,11 @@ impl Plan<'_> {
             return Err(Failure::usage(format!("{}: requests cannot be generated: not every {sort} is a request", self.entry.name)));
         }
         // A process killed before it wrote its first line took no step, so no other process heard it.
-        let traces: Vec<PathBuf> =
-            (0..self.args.n).map(|id| self.trace(id)).filter(|p| std::fs::metadata(p).is_ok_and(|m| m.len() > 0)).collect();
+        let traces: Vec<PathBuf> = (0..self.args.n)
+            .filter(|id| !self.is_faulty(*id))
+            .map(|id| self.trace(id))
+            .filter(|p| std::fs::metadata(p).is_ok_and(|m| m.len() > 0))
+            .collect();
         if traces.is_empty() {
             let why = processes.iter().find_map(|p| p.errors.last());
             return Err(Failure::usage(format!(
@@ -210,7 +221,8 @@ impl Plan<'_> {
                 why.map_or(String::new(), |w| format!(": {w}"))
             )));
         }
-        let (traces, forgeries) = read(&traces)?;
+        let (traces, mut forgeries) = read(&traces)?;
+        self.faulty.iter().for_each(|p| forgeries.add_faulty(*p));
         let found = replay_traces(self.entry, &traces, &forgeries, Judging::Sampled)?;
         let assessment = self.assess(&processes, &traces, &found, timed_out);
         let mut recovered = vec![vec![]; self.args.n];

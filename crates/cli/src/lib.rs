@@ -170,6 +170,7 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::Simulate(a) => simulate::simulate(registry, &a),
         args::Command::Run(a) => run::run(registry, &a),
         args::Command::Cluster(a) => cluster::cluster(registry, &a),
+        args::Command::FaultyMember(a) => cluster::faulty::run(registry, &a),
         args::Command::Certificates(a) => run::certificates(&a),
         args::Command::Replay(a) => replay::replay(registry, &a),
         args::Command::Bench(a) => bench::bench(registry, &a),

@@ -41,6 +41,7 @@ fn words(command: &Command) -> (Vec<String>, bool) {
         Command::Simulate(a) => (a.algorithms.clone(), a.json),
         Command::Run(a) => (vec![a.algorithm.clone()], a.json),
         Command::Cluster(a) => (vec![a.algorithm.clone()], a.json),
+        Command::FaultyMember(a) => (vec![a.algorithm.clone()], false),
         Command::Bench(a) => (vec![a.algorithm.clone()], a.json),
         _ => (vec![], false),
     }

@@ -10,10 +10,11 @@ use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
 use heardof_core::program::TextInput;
 use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess};
-use heardof_net::{Application, Cluster, Event, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
+use heardof_net::{Application, Cluster, Event, FaultyOptions, Load, Measured, Options, Outcome, ServeOptions, Session, Summary, load};
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
 use heardof_sim::{Coverage, Judged, Liars, Plan, Tally, What};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
@@ -145,6 +146,16 @@ impl Typed for Lazy {
         app: &mut dyn Application,
     ) -> Result<Summary, Failure> {
         Lazy::run(self, |of| of.run_long_lived(cluster, id, input, session, app))
+    }
+    fn run_faulty(
+        &self,
+        cluster: &Cluster,
+        id: usize,
+        inputs: &[String],
+        options: &FaultyOptions,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<BTreeMap<Lie, u64>, Failure> {
+        Lazy::run(self, |of| of.run_faulty(cluster, id, inputs, options, stop))
     }
     fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
         Lazy::run(self, |of| of.replay(replayer, traces, fingerprint))

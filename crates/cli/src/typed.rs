@@ -6,12 +6,13 @@ use heardof_core::describe::Described;
 use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
 use heardof_core::{Datum, Pid, State, Value};
 use heardof_net::{
-    Application, Cluster, Event, Load, Measured, NetError, Options, Outcome, ServeOptions, Session, Summary, Workload, load,
+    Application, Cluster, Event, FaultyOptions, Load, Measured, NetError, Options, Outcome, ServeOptions, Session, Summary, Workload, load,
 };
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
 use heardof_sim::oracle::Oracle;
 use heardof_sim::{Choices, Coverage, Judged, Liars, Plan, Swarm, Tally, What};
+use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
 /// An algorithm with its types erased.
@@ -28,6 +29,17 @@ pub trait Typed: Send + Sync {
     /// Runs process `id` of `cluster` as a long-lived one; `input` is text.
     fn run_long_lived(&self, _: &Cluster, _id: usize, _input: &str, _: &Session, _: &mut dyn Application) -> Result<Summary, Failure> {
         Err(Failure::usage("this algorithm cannot run as a long-lived process"))
+    }
+    /// Runs process `id` of `cluster` as a faulty member; the `inputs` of its twins are text. Returns how often it has told each lie.
+    fn run_faulty(
+        &self,
+        _: &Cluster,
+        _id: usize,
+        _inputs: &[String],
+        _: &FaultyOptions,
+        _stop: &dyn Fn() -> bool,
+    ) -> Result<BTreeMap<Lie, u64>, Failure> {
+        Err(Failure::usage("this algorithm cannot run as a faulty member"))
     }
     /// Runs a replay, on typed states if there are any.
     fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
@@ -190,6 +202,18 @@ impl<P: Described> Typed for Of<P> {
     ) -> Result<Summary, Failure> {
         let (me, input) = Self::process(cluster, id, input)?;
         Ok(heardof_net::run_long_lived::<P>(cluster, me, input, session, app)?)
+    }
+    fn run_faulty(
+        &self,
+        cluster: &Cluster,
+        id: usize,
+        inputs: &[String],
+        options: &FaultyOptions,
+        stop: &dyn Fn() -> bool,
+    ) -> Result<BTreeMap<Lie, u64>, Failure> {
+        let inputs = inputs.iter().map(|input| Ok(Self::process(cluster, id, input)?.1)).collect::<Result<Vec<_>, Failure>>()?;
+        let input = |_, twin: usize| inputs.get(twin).or(inputs.first()).cloned();
+        Ok(heardof_net::run_faulty::<P>(cluster, cluster.process(id)?, options, &input, stop)?)
     }
     fn replay(&self, replayer: Replayer<'_>, traces: &[Trace], fingerprint: u64) -> Result<Findings, ReplayError> {
         replayer.typed::<P>().run(traces, fingerprint)

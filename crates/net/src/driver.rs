@@ -1,8 +1,10 @@
 //! One instance at one process of a cluster, from its input to its end.
 
+mod faulty;
 mod long_lived;
 mod outputs;
 
+pub use faulty::{FaultyOptions, run_faulty};
 pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
 
 use crate::host::{Host, Identity, TraceFile, nanos};

@@ -42,6 +42,7 @@ pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
 pub use driver::{Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived};
+pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
 pub use load::{Load, Measured, Workload, load};

@@ -1,6 +1,6 @@
 //! Runs and judges many seeds, and shrinks a failing run.
 
-pub use crate::choices::{Choices, DEFAULT_ROUNDS, MAX_CHOICES, Possible, open_parameters, tolerated};
+pub use crate::choices::{Choices, DEFAULT_ROUNDS, MAX_CHOICES, Possible, byzantine, open_parameters, tolerated};
 
 use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};

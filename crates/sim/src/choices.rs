@@ -68,12 +68,12 @@ impl<P: Specified> Choices<P> {
     pub fn with_parameters(sizes: &[usize], values: usize, fixed: &[(String, Datum)]) -> Choices<P> {
         Choices::listed(sizes, values, fixed, &[])
     }
-    /// As [`Choices::with_parameters`], with only the parameters that tolerate the most faults. Each run has as many faulty members or
-    /// altered messages as they allow, with some of these lies.
+    /// As [`Choices::with_parameters`], with only the parameters that tolerate the most Byzantine processes. Each run has as many faulty
+    /// members or altered messages as its parameters allow, with some of these lies.
     pub fn with_lies(sizes: &[usize], values: usize, fixed: &[(String, Datum)], lies: &[Lie]) -> Choices<P> {
         let mut choices = Choices::listed(sizes, values, fixed, lies);
         let most_tolerant = |(n, (inputs, parameters)): (&usize, &Possible<P>)| {
-            let bound = |q: &P::Parameters| tolerated(P::faults(q));
+            let bound = |q: &P::Parameters| byzantine(P::faults(q));
             let most = parameters.iter().map(bound).max();
             (*n, (inputs.clone(), parameters.iter().filter(|q| Some(bound(q)) == most).cloned().collect()))
         };
@@ -179,7 +179,13 @@ impl<P: Specified> Choices<P> {
     fn start(&self, plan: &Plan) -> (Start<'_, P>, Chance) {
         let mut chance = Chance::of(plan.seed, 9000);
         let (inputs, parameters) = self.of_size.get(&plan.n).expect("sizes are taken from those that there is something for");
-        (Start { initial: &self.initial, n: plan.n, inputs, parameters: chance.of_these(parameters) }, chance)
+        let mut drawn = chance.of_these(parameters);
+        // Few parameters tolerate altered messages, so half of the runs draw from these alone.
+        if self.lies.contains(&Lie::Alter) && matches!(P::faults(drawn), Faults::Value { .. }) && chance.permille(500) {
+            let tolerant: Vec<&P::Parameters> = parameters.iter().filter(|q| tolerated(P::faults(q)) > 0).collect();
+            drawn = tolerant.get(chance.below(tolerant.len() as u64) as usize).unwrap_or(&drawn);
+        }
+        (Start { initial: &self.initial, n: plan.n, inputs, parameters: drawn }, chance)
     }
 
     pub(crate) fn setup(&self, plan: &Plan) -> Setup<'_, P> {
@@ -247,4 +253,9 @@ pub fn tolerated(faults: Faults) -> usize {
         Faults::Benign => 0,
         Faults::Value { at_most } | Faults::Byzantine { at_most } => at_most,
     }
+}
+
+/// How many processes may be Byzantine.
+pub fn byzantine(faults: Faults) -> usize {
+    if let Faults::Byzantine { at_most } = faults { at_most } else { 0 }
 }

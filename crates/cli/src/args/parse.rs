@@ -2,6 +2,7 @@
 
 use super::{Sizes, Values};
 use heardof_net::TransportKind;
+use heardof_node::faulty::Lie;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -87,6 +88,12 @@ pub fn bytes(text: &str) -> Result<u64, String> {
 pub fn kill(text: &str) -> Result<(usize, Duration), String> {
     let parsed = text.split_once('@').and_then(|(id, at)| Some((process(id).ok()?, time(at)?)));
     parsed.ok_or_else(|| "expected PROCESS@TIME, such as 2@50ms".into())
+}
+
+/// Reads the name of a lie that a member can tell.
+pub fn lie(name: &str) -> Result<Lie, String> {
+    let all: Vec<&str> = Lie::OF_MEMBERS.iter().map(|lie| lie.name()).collect();
+    Lie::named(name).filter(|lie| Lie::OF_MEMBERS.contains(lie)).ok_or_else(|| format!("expected one of {}", all.join(", ")))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use super::{Pictures, parse};
 use clap::Args as Arguments;
 use heardof_net::TransportKind;
+use heardof_node::faulty::Lie;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -68,7 +69,7 @@ pub struct Run {
     heardof cluster paxos.rs -n 3 --kill 0@0ms\n  \
     heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms --inputs 7,8,9\n  \
     heardof cluster last_voting -n 5 --loss 0.2 --restarts 5\n  \
-    heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster last_voting -n 3 --html run.html\n  \
+    heardof cluster ben_or -n 5 --repeat 50\n  heardof cluster pbft_normal -n 4 --transport tls --faulty 3\n  heardof cluster last_voting -n 3 --html run.html\n  \
     heardof cluster raft -n 3 --lasts 5s --restarts 10\n  heardof cluster abd -n 3 --rounds 300 --loss 0.1\n\n\
     Exit codes: 0 the recorded run replays and satisfies the specification; 1 it does not, and the problem is shown; \
     2 usage or environment; 3 inconclusive: the run tested nothing, ran out of time, or the network violated an assumption")]
@@ -95,11 +96,18 @@ pub struct Cluster {
     /// and recovers from its disk
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub restarts: Option<usize>,
+    /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that many
+    #[arg(long, value_delimiter = ',', value_parser = parse::process, value_name = "PROCESSES")]
+    pub faulty: Vec<usize>,
+    /// What faulty members do: `twins` (equivocate), `favour` (send selectively or late), `forge` (payloads), `claim` (false rounds and
+    /// decisions)
+    #[arg(long, value_delimiter = ',', value_parser = parse::lie, default_value = "twins,forge", requires = "faulty", value_name = "KINDS")]
+    pub lies: Vec<Lie>,
     /// Stores the state of the processes in a new folder inside this one, removed after a successful run [default with --restarts: next to
     /// the traces]
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<PathBuf>,
-    /// Fixes a parameter, such as `--param f=1` [default: the first value that the constraint admits]
+    /// Fixes a parameter, such as `--param f=1` [default: the first admissible value that tolerates the most faulty members]
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
     /// The deadline of a round: a process that has not heard enough by then continues, unless the algorithm blocks
@@ -129,6 +137,37 @@ pub struct Cluster {
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
+}
+
+/// `faulty-member`: a process that `cluster --faulty` starts.
+#[derive(Arguments, Debug)]
+pub struct FaultyMember {
+    /// The algorithm
+    pub algorithm: String,
+    /// The cluster file
+    #[arg(long)]
+    pub cluster: PathBuf,
+    /// Its id
+    #[arg(long, value_parser = parse::process)]
+    pub id: usize,
+    /// The input of each twin
+    #[arg(long = "input", required = true)]
+    pub inputs: Vec<String>,
+    /// Its lies
+    #[arg(long, value_delimiter = ',', value_parser = parse::lie)]
+    pub lies: Vec<Lie>,
+    /// Each faulty member
+    #[arg(long = "accomplice", value_parser = parse::process)]
+    pub accomplices: Vec<usize>,
+    /// The seed of its lies
+    #[arg(long)]
+    pub seed: u64,
+    /// As for `run`
+    #[arg(long)]
+    pub long_lived: bool,
+    /// As for `run`
+    #[arg(long)]
+    pub no_rest: bool,
 }
 
 /// `certificates`

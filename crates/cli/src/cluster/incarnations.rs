@@ -138,6 +138,7 @@ impl<'a> Lives<'a> {
     fn follow(&mut self) -> Result<(), Failure> {
         while self.lives.iter().any(|life| life.child.is_some() || life.again.is_some()) {
             let due = self.act()?;
+            self.dismiss_faulty();
             match self.news.recv_timeout(due.saturating_sub(self.start.elapsed()).max(Duration::from_micros(1))) {
                 Ok(Event::Line(id, line)) => self.hear(id, &line),
                 Ok(Event::Error(id, line)) => self.lived.processes[id].errors.push(line),
@@ -152,6 +153,14 @@ impl<'a> Lives<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Faulty members end when their input does, which is after the last correct process.
+    fn dismiss_faulty(&mut self) {
+        let is_done = |(id, life): (usize, &Life)| self.plan.is_faulty(id) || life.child.is_none() && life.again.is_none();
+        if self.lives.iter().enumerate().all(is_done) {
+            self.lives.iter_mut().filter_map(|life| life.child.as_mut()).for_each(|child| child.stdin = None);
+        }
     }
 
     fn hear(&mut self, id: usize, line: &str) {
@@ -302,6 +311,11 @@ impl<'a> Lives<'a> {
         let plan = self.plan;
         let program = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
         let mut command = Command::new(program);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        if plan.is_faulty(id) {
+            plan.faulty_arguments(&mut command, self.file, id);
+            return Ok(command);
+        }
         command.args(["run", plan.entry.argument(), "--json", "--cluster"]).arg(self.file).arg("--trace").arg(plan.trace(id));
         // Another life has other luck.
         let seed = plan.seed.wrapping_add(self.lived.processes[id].restarts << 32);
@@ -317,7 +331,6 @@ impl<'a> Lives<'a> {
             let remaining = run.lasts.map(|lasts| lasts.saturating_sub(elapsed).as_millis().max(1));
             command.args(remaining.iter().flat_map(|ms| ["--time-limit".into(), format!("{ms}ms")]));
         }
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         Ok(command)
     }
 }

@@ -5,6 +5,7 @@ use crate::typed::default_input;
 use crate::{Failure, args};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Moment, Stuck, Subject};
+use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Machine, Phase, Pid, Set};
 use std::cell::Cell;
@@ -22,7 +23,7 @@ fn rejoined(pieces: &[String]) -> Vec<String> {
 }
 
 /// One input per process. Default inputs differ, unless `#[initial]` allows only equal ones.
-pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum) -> Result<Vec<Datum>, Failure> {
+pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum, faulty: &Set<Pid>) -> Result<Vec<Datum>, Failure> {
     let sort = &entry.machine.algorithm().input;
     let given = if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
     if !given.is_empty() && given.len() != args.n {
@@ -38,21 +39,22 @@ pub fn inputs(entry: &Entry, args: &args::Cluster, parameters: &Datum) -> Result
         None => default_input(sort, k, args.n).ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
     };
     let inputs = (0..args.n).map(one).collect::<Result<Vec<Datum>, Failure>>()?;
-    let may_begin = |inputs: &Vec<Datum>| may_begin(&*entry.machine, inputs, parameters) == Ok(true);
+    let may_begin = |inputs: &Vec<Datum>| may_begin(&*entry.machine, inputs, parameters, faulty) == Ok(true);
     if !given.is_empty() || may_begin(&inputs) {
         return Ok(inputs);
     }
     Ok(inputs.iter().map(|input| vec![input.clone(); args.n]).find(may_begin).unwrap_or(inputs))
 }
 
-/// Whether the first states satisfy `#[initial]`.
-fn may_begin(machine: &dyn Machine, inputs: &[Datum], parameters: &Datum) -> Result<bool, Stuck> {
+/// Whether the first states of the correct processes satisfy `#[initial]`.
+fn may_begin(machine: &dyn Machine, inputs: &[Datum], parameters: &Datum, faulty: &Set<Pid>) -> Result<bool, Stuck> {
     let (n, phase) = (inputs.len(), Phase::new(0));
     let coordinator = machine.coordinator(phase, n, parameters)?;
     let moment = |id| Moment { id, n, round: 0, phase, coordinator, parameters, coin: false, request: None, drew: Cell::new(false) };
     let first = Pid::all(n).zip(inputs).map(|(id, input)| machine.init(input, &moment(id))).collect::<Result<Vec<_>, _>>()?;
     let (parameters, kernel) = (parameters.clone(), Pid::all(n).collect());
-    let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel, byzantine: Set::new() };
+    let byzantine = if matches!(machine.faults(&parameters)?, Faults::Byzantine { .. }) { faulty.clone() } else { Set::new() };
+    let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel, byzantine };
     let mut initial = machine.algorithm().specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::Initial);
     initial.try_fold(true, |holds, (k, _)| Ok(holds && machine.holds(k, Subject::State(&system))?))
 }

@@ -64,6 +64,8 @@ impl Plan<'_> {
         words.extend((!args.inputs.is_empty()).then(|| format!("--inputs {}", quoted(&args.inputs.join(",")))));
         words.extend((args.loss > 0.0).then(|| format!("--loss {}", args.loss)));
         words.extend(args.kills.iter().map(|(id, at)| format!("--kill {id}@{}ms", at.as_millis())));
+        words.extend(self.faulty.iter().map(|p| format!("--faulty {}", p.index())));
+        words.extend((!self.faulty.is_empty()).then(|| format!("--lies {}", super::faulty::names(&args.lies))));
         words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));
         words.extend(args.rounds.map(|rounds| format!("--rounds {rounds}")));
         words.extend(args.lasts.map(|lasts| format!("--lasts {}ms", lasts.as_millis())));
@@ -81,6 +83,7 @@ impl Plan<'_> {
             let after = p.end.as_ref().and_then(|e| e["milliseconds"].as_u64()).map_or("–".into(), |ms| format!("{ms} ms"));
             let rounds = ran.found.replay.outcomes.iter().find(|o| o.process.index() == id).map_or("–".into(), |o| o.rounds.to_string());
             let fate = match (p.killed, p.told, p.decided_in) {
+                _ if self.is_faulty(id) => told(p),
                 (true, ..) => "killed".to_string(),
                 _ if p.code == Some(2) => "exit code 2".into(),
                 (_, true, _) => "learned from a peer".into(),
@@ -131,6 +134,7 @@ impl Plan<'_> {
             json!({
                 "id": id, "input": self.inputs[id].to_string(), "outputs": outputs, "killed": p.killed, "restarts": p.restarts,
                 "recovered": ran.recovered[id], "forwarded": p.told, "exit": p.code, "end": p.end, "requests_read": p.requests_read,
+                "faulty": self.is_faulty(id),
             })
         };
         let processes: Vec<Value> = ran.processes.iter().enumerate().map(one).collect();
@@ -150,6 +154,12 @@ impl Plan<'_> {
 pub fn crashes(is_long_lived: bool, Kills { all, undecided }: Kills, recovered: usize) -> String {
     let kills = if is_long_lived { format!("kills: {all}") } else { format!("kills that hit an undecided process: {undecided} of {all}") };
     format!("{kills}; processes that recovered into a round: {recovered}")
+}
+
+/// The fate of a faulty member: how often it has told each lie.
+fn told(process: &Process) -> String {
+    let lies = process.end.iter().filter_map(|end| end["lies"].as_object()).flatten();
+    std::iter::once("faulty".to_string()).chain(lies.map(|(lie, times)| format!("{lie} {times}"))).collect::<Vec<_>>().join(", ")
 }
 
 fn crashed(process: &Process) -> String {
@@ -173,6 +183,7 @@ fn progress(ran: &Ran) -> Vec<Vec<String>> {
         let outputs: Vec<String> = last_outputs(ran, id).map(|(field, value)| format!("{field} = {}", abbreviated(value))).collect();
         let rounds = ran.found.replay.outcomes.iter().find(|o| o.process.index() == id).map_or("–".into(), |o| o.rounds.to_string());
         let fate = match p.code {
+            _ if ran.forgeries.faulty().iter().any(|q| q.index() == id) => told(p),
             _ if p.killed => "killed".to_string(),
             Some(0) => "ran to the end".into(),
             Some(code) => format!("exit code {code}"),

@@ -114,7 +114,7 @@ impl Plan<'_> {
     /// Judges the survivors that have no output.
     fn termination(&self, processes: &[Process], found: &Findings, timed_out: bool, assessment: &mut Assessment) {
         let algorithm = self.entry.machine.algorithm();
-        let survivors = || processes.iter().enumerate().filter(|(_, p)| !p.killed && p.failure().is_none());
+        let survivors = || processes.iter().enumerate().filter(|(id, p)| !p.killed && !self.is_faulty(*id) && p.failure().is_none());
         let lacks_output = |p: &Process| p.outputs.is_empty() && (p.was_cut_off || algorithm.fields.iter().any(|field| field.output));
         let silent: Vec<String> = survivors().filter(|(_, p)| lacks_output(p)).map(|(id, _)| format!("p{id}")).collect();
         let has_output = processes.iter().any(|p| !p.outputs.is_empty() || !p.before.is_empty());
@@ -131,7 +131,7 @@ impl Plan<'_> {
         let limit = if timed_out { format!(" within {:?}", self.args.timeout) } else { String::new() };
         let fact = format!("{} produced no output{limit}", silent.join(", "));
         let termination = algorithm.specs.iter().find(|spec| spec.kind == SpecKind::Termination).map(|spec| &spec.name);
-        let has_faults = self.args.loss > 0.0 || processes.iter().any(|p| p.killed);
+        let has_faults = self.args.loss > 0.0 || !self.faulty.is_empty() || processes.iter().any(|p| p.killed);
         assessment.success = "nothing was violated";
         match (termination, found.terminated, broken) {
             (Some(name), Some(true), _) if !promises_outputs(algorithm) => assessment.notes.push(format!("{fact}, but `{name}` holds")),

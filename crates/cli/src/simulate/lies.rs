@@ -9,34 +9,48 @@ use heardof_core::Datum;
 use heardof_core::process::Faults;
 use heardof_node::faulty::Lie;
 use heardof_sim::Coverage;
-use heardof_sim::campaign::tolerated;
+use heardof_sim::campaign::{byzantine, tolerated};
 use serde_json::{Value, json};
+use std::cmp::Reverse;
 
 /// The default sizes are searched up to this number of processes.
 const LARGEST_DEFAULT: usize = 11;
 
-/// The admissible parameters for `n` processes that tolerate the most faults; of several, the first.
-pub fn most_tolerant(entry: &Entry, n: usize, given: &[(String, Datum)]) -> Option<(Datum, Faults)> {
-    let with_faults = |parameters| (entry.machine.faults(&parameters).unwrap_or(Faults::Benign), parameters);
-    let (faults, parameters) =
-        admissible(&*entry.machine, n, given).map(with_faults).min_by_key(|(faults, _)| std::cmp::Reverse(tolerated(*faults)))?;
-    Some((parameters, faults))
+/// The default parameters for `n` processes: the first admissible ones that tolerate the most Byzantine processes.
+pub fn default_parameters(entry: &Entry, n: usize, given: &[(String, Datum)]) -> Option<Datum> {
+    most_tolerant(entry, n, given, byzantine).map(|(parameters, _)| parameters)
 }
 
-/// The faults of the algorithm in a small cluster. Parameters change the bound, but hardly ever the kind.
+/// The first admissible parameters for `n` processes whose faults have the greatest `bound`.
+pub fn most_tolerant(entry: &Entry, n: usize, given: &[(String, Datum)], bound: fn(Faults) -> usize) -> Option<(Datum, Faults)> {
+    // Without `faults` all parameters are equal in that respect, and the first one is soon found.
+    let candidates = if entry.machine.algorithm().faults.is_some() { usize::MAX } else { 1 };
+    let with_faults = |parameters| {
+        let faults = entry.machine.faults(&parameters).unwrap_or(Faults::Benign);
+        (parameters, faults)
+    };
+    admissible(&*entry.machine, n, given).take(candidates).map(with_faults).min_by_key(|(_, faults)| Reverse(bound(*faults)))
+}
+
+/// The faults of the algorithm in the smallest cluster in which they are not benign.
 pub fn fault_model(entry: &Entry) -> Faults {
-    (1..=LARGEST_DEFAULT).find_map(|n| most_tolerant(entry, n, entry.fixed())).map_or(Faults::Benign, |(_, faults)| faults)
+    let sizes = (1..=LARGEST_DEFAULT).filter(|_| entry.machine.algorithm().faults.is_some());
+    let mut models = sizes.filter_map(|n| most_tolerant(entry, n, entry.fixed(), tolerated)).map(|(_, faults)| faults);
+    models.find(|faults| *faults != Faults::Benign).unwrap_or(Faults::Benign)
 }
 
-/// The sizes that runs are drawn from, if the algorithm tolerates lies: mostly the smallest one that does.
+/// The sizes that runs are drawn from, if the algorithm tolerates lies. With Byzantine faults it is mostly the smallest size that does.
 pub fn sizes(entry: &Entry) -> Option<Vec<usize>> {
-    if fault_model(entry) == Faults::Benign {
-        return None;
-    }
-    let bound = |n: usize| most_tolerant(entry, n, entry.fixed()).map_or(0, |(_, faults)| tolerated(faults));
+    let model = Some(fault_model(entry)).filter(|model| *model != Faults::Benign)?;
+    let bound = |n: usize| most_tolerant(entry, n, entry.fixed(), tolerated).map_or(0, |(_, faults)| tolerated(faults));
     let least = (2..=LARGEST_DEFAULT).find(|n| bound(*n) > 0)?;
-    let larger = (least + 1..=LARGEST_DEFAULT).find(|n| bound(*n) > bound(least));
-    let often = [(least - 1, 1), (least, 24), (least + 1, 5), (least + 2, 1), (larger.unwrap_or(least), 1)];
+    let often = match model {
+        Faults::Value { .. } => [(3, 6), (4, 4), (least, 4), (least + 1, 2), (least.max(6), 6)],
+        _ => {
+            let larger = (least + 1..=LARGEST_DEFAULT).find(|n| bound(*n) > bound(least));
+            [(least - 1, 1), (least, 24), (least + 1, 5), (least + 2, 1), (larger.unwrap_or(least), 1)]
+        }
+    };
     Some(often.into_iter().flat_map(|(n, times)| std::iter::repeat_n(n, times)).collect())
 }
 

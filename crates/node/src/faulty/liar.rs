@@ -67,6 +67,10 @@ impl Liar {
 
     /// Handles a section that a twin sends.
     pub(super) fn rewrite(&mut self, twin: usize, to: Pid, section: &Section<'_>) {
+        // Both twins need their signals to be admitted to the cluster.
+        if section.kind == SectionKind::Here {
+            return self.outgoing.put(to, 0, section);
+        }
         for instance in instances(section) {
             let route = Route::new(instance, section.round, self.me, to);
             if self.twin_for(route) != twin {

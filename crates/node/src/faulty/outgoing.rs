@@ -31,7 +31,7 @@ impl Outgoing {
         self.hellos.push((to, frame.to_vec()));
     }
 
-    /// Queues a section of one instance for `delay` nanoseconds.
+    /// Queues a section for `delay` nanoseconds.
     pub(super) fn put(&mut self, to: Pid, delay: u64, section: &Section<'_>) {
         let due = if delay == 0 { 0 } else { self.now.saturating_add(delay) };
         let bodies = self.sections.entry((due, to)).or_default();
