@@ -24,7 +24,7 @@
 //! [`replay`] runs the lock-step model on the recorded heard-of sets and compares every message and every state.
 //!
 //! A long-lived process writes format 3, which differs in one point: a round may have `state -`, because a large state is digested only now
-//! and then. With faults that are not benign a process writes format 4, which is format 3 with the [messages](Received) that it heard.
+//! and then. If processes may lie, each writes format 4, which is format 3 with the [messages](Received) that it heard.
 
 mod admission;
 mod choices;
@@ -44,7 +44,7 @@ pub use report::{Claim, Findings, Mismatch, Outcome, Outside, Predicate, Replay,
 use crate::Pid;
 use crate::datum::{Datum, Sort};
 use crate::describe::snake_case;
-use crate::process::{Process, Rounds};
+use crate::process::{Faults, Process, Rounds};
 use crate::value::{Value, digest_bytes};
 use std::fmt;
 
@@ -74,6 +74,11 @@ pub fn algorithm_name<P: Process>() -> String {
 pub fn fingerprint<P: Process>(text: &str) -> u64 {
     let shape = (P::sort(), P::Input::sort(), P::Parameters::sort(), P::Rounds::names(), P::Rounds::messages());
     digest_bytes(format!("{} {} {text}", algorithm_name::<P>(), crate::ir::encoding::canonical(&shape)).as_bytes())
+}
+
+/// Whether a recording that begins with these bytes has [`Received`] messages.
+pub fn has_messages(recording: &[u8]) -> bool {
+    recording.starts_with(format!("heardof-trace {MESSAGES_VERSION} ").as_bytes())
 }
 
 /// Whose recording it is.
@@ -116,9 +121,9 @@ impl Header {
     pub fn lines_long_lived(&self) -> String {
         self.lines_of(LONG_LIVED_VERSION)
     }
-    /// The first lines of a recording that has [`Received`] messages. Its rounds may have [`NO_DIGEST`].
-    pub fn lines_with_messages(&self) -> String {
-        self.lines_of(MESSAGES_VERSION)
+    /// The first lines of a recording that has [`Received`] messages, if `faults` allows lies. Its rounds may have [`NO_DIGEST`].
+    pub fn lines_for_lies(&self, faults: Faults) -> Option<String> {
+        matches!(faults, Faults::Byzantine { at_most: 1.. } | Faults::Value { at_most: 1.. }).then(|| self.lines_of(MESSAGES_VERSION))
     }
     fn lines_of(&self, version: usize) -> String {
         let cluster = Datum::Text(self.cluster.as_str().into());
