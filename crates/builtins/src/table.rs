@@ -37,6 +37,7 @@ table! {
         Phase "phase" () -> Phase, [], [PHASE];
         Coordinator "coordinator" () -> Pid, [], [COORDINATOR];
         IsCoordinator "is_coordinator" () -> Bool, [], [COORDINATOR];
+        IsQuorum "is_quorum" (Arg(Usize)) -> Bool, [], [PARAMETERS];
         Parameters "parameters" () -> Ref(&Parameters), [], [PARAMETERS];
         Coin "coin" () -> Bool, [], [COIN];
         Request "request" () -> Opt(&Ref(&Request)), [], [REQUEST];

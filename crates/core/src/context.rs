@@ -1,5 +1,6 @@
 //! The context of a process in a round: its id, the round and phase, parameters, coin, choices and request.
 
+use crate::faults::Faults;
 use crate::mailbox::Tape;
 use crate::{Phase, Pid, Set};
 use std::cell::Cell;
@@ -20,6 +21,8 @@ pub struct Context<Q = (), C = ()> {
     drawn: Cell<bool>,
     /// How many choices were made in this round, up to `u8::MAX`.
     choices: Cell<u8>,
+    /// The most Byzantine processes, up to `u16::MAX`; `None` if the fault model is not given.
+    byzantine: Option<u16>,
     /// What decides the choices instead of the coin's seed.
     tape: Option<Arc<Tape>>,
 }
@@ -69,16 +72,41 @@ impl Coin {
     }
 }
 
+/// Whether `count` of `n` processes are a quorum, if up to `f` are Byzantine.
+#[doc(hidden)]
+pub fn is_quorum(count: usize, n: usize, f: usize) -> bool {
+    2 * count as u128 > n as u128 + f as u128
+}
+
 impl<Q, C> Context<Q, C> {
     /// For tools: the context of `id` in `round`, which belongs to `phase`. Coin false, no request.
     pub fn new(id: Pid, n: usize, round: usize, phase: Phase, coordinator: Pid, parameters: Q) -> Self {
         let (coin, drawn, choices) = (Coin::Fixed(false), Cell::new(false), Cell::new(0));
         let request_read = RequestRead::default();
-        Context { id, n, round, phase, coordinator, parameters, request: None, request_read, coin, drawn, choices, tape: None }
+        Context {
+            id,
+            n,
+            round,
+            phase,
+            coordinator,
+            parameters,
+            request: None,
+            request_read,
+            coin,
+            drawn,
+            choices,
+            byzantine: None,
+            tape: None,
+        }
     }
     /// For tools: with this coin.
     pub fn with_coin(mut self, coin: bool) -> Self {
         self.coin = Coin::Fixed(coin);
+        self
+    }
+    /// For tools: with the fault model of the algorithm, which [`is_quorum`](Context::is_quorum) needs.
+    pub fn with_faults(mut self, faults: Faults) -> Self {
+        self.byzantine = Some(u16::try_from(faults.byzantine()).unwrap_or(u16::MAX));
         self
     }
     /// For tools: with this request.
@@ -183,6 +211,14 @@ impl<Q, C> Context<Q, C> {
         self.request_read.0.set(true);
         self.request.as_ref()
     }
+    /// Whether `count` processes are a quorum: more than (n + f) / 2, where f is the bound of `Faults::Byzantine`, or else 0. Two quorums
+    /// share a correct process.
+    ///
+    /// # Panics
+    /// If the context was made by hand without [`with_faults`](Context::with_faults).
+    pub fn is_quorum(&self, count: usize) -> bool {
+        is_quorum(count, self.n, self.byzantine.expect("the context has no fault model: call `with_faults`").into())
+    }
     /// All processes.
     pub fn processes(&self) -> Set<Pid> {
         Pid::all(self.n).collect()
@@ -204,6 +240,7 @@ impl<Q, C> Context<Q, C> {
             coin: self.coin,
             drawn: self.drawn.clone(),
             choices: self.choices.clone(),
+            byzantine: self.byzantine,
             tape: self.tape.clone(),
         }
     }

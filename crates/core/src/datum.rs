@@ -180,6 +180,11 @@ impl Datum {
     }
 }
 
+/// The name of a field as it is shown to users: without the prefix that marks the types of `heardof::signatures`.
+pub(crate) fn shown_field(name: &str) -> &str {
+    name.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(name)
+}
+
 impl fmt::Display for Datum {
     /// As Rust would write it, with `p2` for process ids and `φ1` for phases; `Datum::parse` reads it back.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -193,7 +198,7 @@ impl fmt::Display for Datum {
         fn fields(f: &mut fmt::Formatter<'_>, name: &str, names: &[&str], values: &[Datum]) -> fmt::Result {
             write!(f, "{name} {{ ")?;
             for (k, (name, value)) in names.iter().zip(values).enumerate() {
-                write!(f, "{}{name}: {value}", if k == 0 { "" } else { ", " })?;
+                write!(f, "{}{}: {value}", if k == 0 { "" } else { ", " }, shown_field(name))?;
             }
             f.write_str(" }")
         }

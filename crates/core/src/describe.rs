@@ -382,6 +382,7 @@ pub fn assemble_declared(texts: Texts, declarations: &Declarations) -> Result<Al
         problems: texts.problems,
     };
     let offered = members::add(&mut algorithm, reader, declarations)?;
+    names::unplace_library(&mut algorithm);
     resolved(algorithm, &offered, declarations)
 }
 

@@ -26,6 +26,7 @@ pub mod datum;
 pub mod declarations;
 pub mod describe;
 mod drawn;
+mod faults;
 pub mod heard_of;
 mod injected_bug;
 pub mod ir;
@@ -39,6 +40,8 @@ pub mod process;
 pub mod program;
 mod semantics;
 mod set;
+#[doc(hidden)]
+pub mod signatures;
 pub mod spec;
 pub mod system;
 pub mod trace;

@@ -94,6 +94,7 @@ pub fn observe<P: Process>(system: &System<P>, choice: &Choice<P>) -> (System<P>
 pub fn context<P: Process>(system: &System<P>, choice: &Choice<P>, p: Pid) -> Context<P::Parameters, P::Request> {
     let k = p.index();
     Context::new(p, system.n(), system.round(), system.phase(), system.coordinator(), system.parameters().clone())
+        .with_faults(P::faults(system.parameters()))
         .with_coin(choice.coins[k])
         .with_request(choice.requests[k].clone())
 }

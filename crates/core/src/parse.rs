@@ -103,7 +103,7 @@ impl<'a> Parser<'a> {
             self.list(open, close, |parser, k| {
                 let Some((name, sort)) = fields.get(k) else { return parser.fail(format!("`{close}`")) };
                 if named {
-                    parser.expect(name)?;
+                    parser.expect(crate::datum::shown_field(name))?;
                     parser.expect(":")?;
                 }
                 values.push(parser.value(sort)?);

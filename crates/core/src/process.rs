@@ -1,6 +1,7 @@
 //! The traits that algorithms implement: the state, the process, its rounds.
 
 use crate::datum::{Datum, Sort};
+pub use crate::faults::Faults;
 use crate::ir::Field;
 use crate::mailbox::{Mailbox, Outbox, Pool};
 use crate::value::{Sequence, Value};
@@ -73,23 +74,6 @@ pub trait Process: State {
     fn faults(_parameters: &Self::Parameters) -> Faults {
         provided::FAULTS
     }
-}
-
-/// What faulty processes may do.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Faults {
-    /// Messages may be missing, nothing else.
-    Benign,
-    /// In each round up to `at_most` of the messages that a process hears are arbitrary.
-    Value {
-        /// α
-        at_most: usize,
-    },
-    /// Up to `at_most` processes may send arbitrary messages.
-    Byzantine {
-        /// f
-        at_most: usize,
-    },
 }
 
 /// When a process may leave a round. Evaluated on entering the round and after each message.

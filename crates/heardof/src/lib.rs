@@ -110,6 +110,7 @@
 //!
 //! * [`prelude`]: everything that an algorithm imports
 //! * [`problems`]: specifications to take over by `#[spec(Consensus)]`
+//! * [`signatures`]: signed values and quorum certificates
 //! * [`core`]: the semantics, for authors of tools
 
 #![forbid(unsafe_code)]
@@ -122,6 +123,7 @@ extern crate self as heardof;
 pub mod language;
 pub mod prelude;
 pub mod problems;
+pub mod signatures;
 
 #[doc(hidden)]
 pub mod __private;

@@ -143,7 +143,8 @@ impl<P: Process> Initial<P> {
         shared.run(Doing::Init, || {
             let coordinator = P::coordinator(phase, n, &parameters);
             let faulty = witnesses::<P>(&parameters, n);
-            let mut ctx = Context::new(me, n, 0, phase, coordinator, parameters);
+            let faults = P::faults(&parameters);
+            let mut ctx = Context::new(me, n, 0, phase, coordinator, parameters).with_faults(faults);
             ctx.enter(0, phase, coordinator, coin);
             Initial { state: P::init(input, &ctx), ctx, faulty }
         })

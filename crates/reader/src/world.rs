@@ -9,7 +9,7 @@ use crate::{Diagnostic, Load, Read, Reading};
 use heardof_core::Sort;
 use heardof_syntax::Errors;
 use modules::Origin;
-use proc_macro2::{Ident, Span};
+use proc_macro2::{Ident, Span, TokenTree};
 use quote::ToTokens;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -25,11 +25,12 @@ pub const MAX_NESTING: usize = 64;
 /// How many parts a type may have when all of its fields are written out.
 pub const MAX_PARTS: usize = 10_000;
 
-/// The modules `heardof`, `heardof::prelude` and `heardof::problems`.
+/// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language` and `heardof::signatures`.
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
 const OF_WORDS: usize = 3;
+const SIGNATURES: usize = 4;
 
 /// What `heardof::prelude` has besides the problems.
 pub const WORDS: [&str; 32] = [
@@ -201,11 +202,13 @@ impl<'l> World<'l> {
         let prelude = Items { imports: ["language", "problems"].map(glob).into(), ..Items::default() }.indexed();
         let mut errors = Errors::default();
         let problems = syn::parse_file(problems).map(|file| Items::read(file.items, &mut errors)).unwrap_or_default();
-        let inside = [prelude, problems, words(&WORDS)].map(|items| (items, Home::Inside(HEARDOF)));
+        let signatures = Items::read(signatures(), &mut errors);
+        let inside = [prelude, problems, words(&WORDS), signatures].map(|items| (items, Home::Inside(HEARDOF)));
         for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {
             self.add(Module::new(LANGUAGE, items, home));
         }
-        let children = [("prelude", PRELUDE), ("problems", PROBLEMS), ("language", OF_WORDS)].map(|(name, k)| (name.to_string(), Some(k)));
+        let children = [("prelude", PRELUDE), ("problems", PROBLEMS), ("language", OF_WORDS), ("signatures", SIGNATURES)];
+        let children = children.map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
     }
 
@@ -282,4 +285,14 @@ impl<'l> World<'l> {
         modules.push(Rc::new(module));
         modules.len() - 1
     }
+}
+
+/// The items of `heardof::signatures`: the body of the only macro in their file.
+fn signatures() -> Vec<syn::Item> {
+    let file = syn::parse_file(heardof_core::signatures::LIBRARY).expect("rustc has parsed the library");
+    let [syn::Item::Macro(item)] = file.items.as_slice() else { unreachable!("the library is one macro") };
+    let groups =
+        item.mac.tokens.clone().into_iter().filter_map(|token| if let TokenTree::Group(group) = token { Some(group) } else { None });
+    let body = groups.last().expect("the macro has a body").stream();
+    syn::parse2::<syn::File>(body).expect("rustc has parsed the library").items
 }

@@ -39,7 +39,7 @@ pub fn broken<P: Specified>(task: &Task<P>, oracle: &Oracle<P>, byzantine: &Set<
 pub fn first<P: Process>(inputs: &[P::Input], parameters: &P::Parameters) -> Vec<P> {
     let (n, phase) = (inputs.len(), Phase::new(0));
     let coordinator = P::coordinator(phase, n, parameters);
-    let ctx = |p| Context::new(p, n, 0, phase, coordinator, parameters.clone());
+    let ctx = |p| Context::new(p, n, 0, phase, coordinator, parameters.clone()).with_faults(P::faults(parameters));
     Pid::all(n).zip(inputs).map(|(p, input)| P::init(input.clone(), &ctx(p))).collect()
 }
 

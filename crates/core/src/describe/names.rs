@@ -28,6 +28,16 @@ pub fn anywhere(f: &Function) -> Function {
     f
 }
 
+/// Removes the places from the functions of `heardof::signatures`, because they are not in the user's file.
+pub fn unplace_library(algorithm: &mut Algorithm) {
+    let Algorithm { functions, rounds, state, .. } = algorithm;
+    for function in functions {
+        if crate::signatures::is_library(&function.name, rounds.iter().map(|round| &round.message).chain([&*state])) {
+            *function = anywhere(function);
+        }
+    }
+}
+
 /// An error at a function.
 pub fn error(function: &Function, message: String) -> DescribeError {
     error_at(&function.name, place(function), message)

@@ -8,7 +8,7 @@
 use super::ascription::Ascription;
 use super::sorts::SortError;
 use super::typed::source::call;
-use super::typed::{Effects, MapOp, OptionOp, PhaseOp, Resolution};
+use super::typed::{ContextOp, Effects, MapOp, OptionOp, PhaseOp, Resolution};
 use super::{Algorithm, Expr, ExprNode, Function, Pat, Speaks};
 use crate::{Datum, Phase, Pid, Sort};
 
@@ -77,7 +77,7 @@ fn project_reads(e: &mut Expr, original: &Expr, resolution: &Resolution<'_>) {
     for (child, original) in e.children_mut().into_iter().zip(original.children()) {
         project_reads(child, original, resolution);
     }
-    if resolution.builtin(original).is_some_and(|op| op.effects().contains(Effects::PARAMETERS)) {
+    if resolution.builtin(original).is_some_and(|op| op.effects().contains(Effects::PARAMETERS) && op != ContextOp::IsQuorum.into()) {
         *e = field(e.clone(), GIVEN);
     }
 }

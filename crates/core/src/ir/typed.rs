@@ -17,6 +17,7 @@
 
 mod expand;
 pub mod ghost;
+mod keys;
 mod lower;
 mod order;
 mod placement;
@@ -121,9 +122,11 @@ impl Typed {
     /// Resolves the names of `algorithm` and infers its types.
     ///
     /// # Errors
-    /// If a name is unknown, the types do not fit, helpers are recursive, or a nondeterministic operation is misplaced.
+    /// If a name is unknown, the types do not fit, helpers are recursive, or a nondeterministic operation or a signature is misplaced.
     pub fn new(algorithm: &ir::Algorithm) -> Result<Typed, SortError> {
-        let typed = lower::algorithm(algorithm, &resolve(algorithm)?)?;
+        let resolution = resolve(algorithm)?;
+        let typed = lower::algorithm(algorithm, &resolution)?;
+        keys::check(algorithm, &resolution, &typed)?;
         placement::check(&typed)?;
         Ok(typed)
     }

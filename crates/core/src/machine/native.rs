@@ -40,7 +40,8 @@ pub(crate) fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
 pub(crate) fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
     let request = at.request.map(typed::<P::Request>).transpose()?;
     let context = Context::new(at.id, at.n, at.round, at.phase, at.coordinator, typed(at.parameters)?);
-    Ok(context.with_coin(at.coin).with_request(request))
+    let faults = caught(|| P::faults(context.parameters()))?;
+    Ok(context.with_faults(faults).with_coin(at.coin).with_request(request))
 }
 
 /// No tool explores the choices of any function but `update`. Only a `#[native]` function gets this far with one.

@@ -232,6 +232,7 @@ pub(super) enum Test {
     /// `is_some_and`, and `is_none_or` if what there is without a value is `true`.
     Inside(bool, Box<(Code, Filter)>),
     IsCoordinator,
+    IsQuorum(Count),
     Coin,
     IsFirst(Code),
     NothingHeard(Box<Messages>),

@@ -125,7 +125,8 @@ impl<P: Process> Initial<P> {
         let (me, n, phase) = (shared.config.me, shared.config.n, Phase::new((round / P::Rounds::len() as u64) as usize));
         // No instance exists yet, so a panic here is handled like one in `init`.
         let (coordinator, faulty) = shared.run(Doing::Init, || (P::coordinator(phase, n, &parameters), witnesses::<P>(&parameters, n)));
-        Initial { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters), faulty }
+        let faults = shared.run(Doing::Init, || P::faults(&parameters));
+        Initial { state, ctx: Context::new(me, n, round as usize, phase, coordinator, parameters).with_faults(faults), faulty }
     }
 }
 

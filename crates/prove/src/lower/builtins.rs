@@ -6,7 +6,7 @@
 //! Arguments fit the operation's row, with the receiver first. They are evaluated from left to right, as in Rust.
 
 use super::eval::{Eval, trouble};
-use super::value::{Value, at_most};
+use super::value::{Faults, Value, at_most};
 use super::world::Lowered;
 use crate::injected_bug::{Bug, injected};
 use crate::term::Term;
@@ -114,6 +114,14 @@ impl<'a> Eval<'_, 'a> {
                 let coordinator = self.coordinator(me.place)?;
                 let is = self.terms().eq(me.id, coordinator);
                 Value::Scalar(self.here(is))
+            }
+            ContextOp::IsQuorum => {
+                let count = self.scalar(&args[1])?;
+                let byzantine = if let Faults::Byzantine(at_most) = self.world.faults { Some(at_most) } else { None };
+                let terms = self.terms();
+                let (twice, n) = (terms.add([count, count]), terms.n());
+                let bound = terms.add([n].into_iter().chain(byzantine));
+                Value::Scalar(terms.lt(bound, twice))
             }
             ContextOp::Parameters => self.world.parameter_values(),
             ContextOp::Coin => {

@@ -18,6 +18,7 @@ pub(super) fn context<P: Process>(recordings: &[Recording], parameters: &P::Para
     let coordinator = P::coordinator(phase, n, parameters);
     let recording = &recordings[p.index()];
     Context::new(p, n, round, phase, coordinator, parameters.clone())
+        .with_faults(P::faults(parameters))
         .with_coin(recording.coin(round))
         .with_request(recording.request(round))
 }

@@ -336,6 +336,7 @@ impl<'a> Notation<'a> {
             (Mailbox(MailboxOp::IsEmpty), [mailbox]) if self.is_received(mailbox) => (text("|mb_p|"), "=", text("0")),
             (Mailbox(MailboxOp::IsEmpty) | Set(SetOp::IsEmpty) | Map(MapOp::IsEmpty), [of]) => (term(of), "=", text("∅")),
             (Context(ContextOp::IsCoordinator), _) => (text("p"), "=", text("Coord(φ)")),
+            (Context(ContextOp::IsQuorum), [.., count]) => (term(count), ">", text("(n + f)/2")),
             (Phase(PhaseOp::IsFirst), [phase]) => (term(phase), "=", text("0")),
             _ => return None,
         })

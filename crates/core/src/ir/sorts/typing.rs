@@ -8,7 +8,7 @@
 //! `min` demands an order of it, which the [`Bounds`] of `V` do not promise: write `V: Value + Ord`.
 
 use super::ty::Solver;
-use super::{Demand, Inference, Inferred, SortError, Ty, collect, exhaustive};
+use super::{Callee, Demand, Inference, Inferred, SortError, Ty, collect, exhaustive};
 use crate::datum::Sort;
 use crate::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
 use std::collections::BTreeMap;
@@ -69,7 +69,13 @@ pub fn check(function: &Function, params: Vec<Ty>, result: Ty, written: &Written
     around.into_iter().chain(&written.types).for_each(|sort| collect(sort, &mut structs));
     let mut inference = Inference::around(around, Solver::default(), structs, written.functions.clone());
     inference.passed = Some(vec![]);
-    let end = inference.one(function, params, result).and_then(|()| inference.settle());
+    let end = inference.one(function, params, result).and_then(|()| {
+        // A type does not carry its arguments, so the result of a generic type's method stays unknown until the whole algorithm is inferred.
+        inference.resolve_pending()?;
+        let is_generic_member = |name: &str| name.contains("::") && written.functions.get(name).is_some_and(|f| !f.generics.is_empty());
+        let is_open = inference.resolution.callees.values().any(|callee| matches!(callee, Callee::Helper(name) if is_generic_member(name)));
+        if is_open { Ok(()) } else { inference.settle() }
+    });
     let mut errors = inference.passed.take().unwrap_or_default();
     errors.extend(end.err());
     // An unknown that an error left behind explains nothing.

@@ -106,6 +106,7 @@ impl<'a> Resolver<'a> {
             ContextOp::Phase => Term::method(Method::Phase),
             ContextOp::Coordinator => Term::method(Method::Coordinator),
             ContextOp::IsCoordinator => Term::Test(Test::IsCoordinator),
+            ContextOp::IsQuorum => Term::Test(Test::IsQuorum(self.count(&args[1]))),
             ContextOp::Parameters => Term::Code(read(Root::Parameters)),
             ContextOp::Coin => Term::Test(Test::Coin),
             ContextOp::Request => Term::method(Method::Request),

@@ -1,6 +1,7 @@
 //! Conditions and numbers that most steps consist of; those about many things are in [`super::quantified`].
 
 use super::{AnyValue, Bare, Frame, Step, is_so, wrong};
+use crate::context::is_quorum;
 use crate::ir::Op;
 use crate::program::code::{Code, Count, Messages, Pattern, Test};
 use crate::semantics::Stuck;
@@ -43,6 +44,10 @@ impl<'a> Frame<'a> {
                 None => *without,
             },
             Test::IsCoordinator => self.ctx()?.is_coordinator(),
+            Test::IsQuorum(of) => {
+                let (count, ctx) = (self.count(of)?, self.ctx()?);
+                is_quorum(count as usize, ctx.n(), self.program.faults_of(&ctx.parameters().0)?.byzantine())
+            }
             Test::Coin => self.ctx()?.coin(),
             Test::IsFirst(of) => self.with(of, |phase| matches!(phase.bare, Bare::Phase(p) if p.is_first()))?,
             other => self.quantified(other)?,
