@@ -9,6 +9,7 @@
 //! | `init`, a round | allow the step that the evaluator takes, for some values of the auxiliary symbols that satisfy their axioms |
 //! | an axiom or another fact | hold, for some values of the auxiliary symbols |
 //! | a function of the specification, "no process blocks" | have the truth value that the evaluator computes |
+//! | the validity of signatures in a state or in forged messages | have the truth value that the checker's adversary assigns |
 //! | the definedness obligations of a function | fail wherever the evaluator is stuck |
 //!
 //! It needs no solver, and its result depends only on the algorithm and the [`Options`], unless the timeout ends it early. It is a test:

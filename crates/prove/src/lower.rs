@@ -84,6 +84,7 @@ mod rotations;
 mod rounds;
 mod sequences;
 mod sets;
+mod signatures;
 mod simplify;
 mod sources;
 mod substitute;

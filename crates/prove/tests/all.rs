@@ -11,6 +11,7 @@ mod loops;
 mod refutation;
 mod several;
 mod shortcuts;
+mod signatures;
 mod soundness;
 mod steps;
 mod texts;

@@ -7,7 +7,7 @@ use super::sample::Sampler;
 use super::window::{Universe, Window};
 use super::witness::Goal;
 use super::{Disagreement, Mismatch, Obstacle};
-use crate::lower::record::{Place, Source, Waiting, When};
+use crate::lower::record::{Carrier, Place, Source, Waiting, When};
 use crate::term::{Sort, Term, TermNode};
 use heardof_core::ir::Speaks;
 use heardof_core::machine::{Stuck, Subject};
@@ -76,6 +76,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
             (Some(Source::Round { round, step }), _) if round == (position + step) % length => self.round(item, &window, step),
             (Some(Source::Unblocked { round, waiting }), _) if round == position => vec![self.unblocked(item, &window, round, waiting)],
             (Some(Source::Spec { spec, when }), _) => vec![self.spec(item, &window, spec, when)],
+            (Some(Source::Signatures(carrier)), _) => Pid::all(self.run.n).map(|p| self.signatures(item, &window, carrier, p)).collect(),
             // The evaluator is not stuck, so the obligations exclude nothing that they must.
             (Some(Source::Halted), _) => vec![window.step(0).map(|_| true).map_err(Problem::from)],
             (Some(Source::Coordinator), _) => vec![Ok(true)],
@@ -193,6 +194,32 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         };
         let waiting: Result<Vec<bool>, Stuck> = step.ho.active.iter().map(waits).collect();
         self.predicate(item, window, waiting.map(|each| !each.contains(&true)))
+    }
+
+    /// The formula about what `p` holds or receives is true exactly if the signatures in that are valid.
+    fn signatures(&mut self, item: &Item<'_>, window: &Window<'_>, carrier: Carrier, p: Pid) -> Compared {
+        let (run, algorithm) = (self.run, self.plan.algorithm);
+        let wanted = match carrier {
+            Carrier::State { copy, field } => {
+                let (system, field) = (window.system(copy)?, &algorithm.fields[field]);
+                let value = system.now[p.index()].field(field.name).ok_or(Obstacle::Unsupported)?;
+                run.byzantine.contains(&p) || run.knowledge(system).admits(&field.sort, value)
+            }
+            Carrier::Forged { round, step } => {
+                let (knowledge, step) = (run.knowledge(window.system(step)?), window.step(step)?);
+                if step.ho.round % run.rounds_per_phase() != round {
+                    return Err(Obstacle::NotReached.into());
+                }
+                let forgers = step.ho.heard[p.index()].intersection(&run.byzantine);
+                forgers.all(|q| knowledge.admits(&algorithm.rounds[round].message, &step.forged[p.index()][q.index()]))
+            }
+        };
+        for formula in item.conjunctions.iter().flatten() {
+            if !self.evaluator.has_witness(window, &[Goal { wanted, ..self.instance(formula, p) }])? {
+                return Err(disagreement(&item.name, item, window, Mismatch::Value(wanted)));
+            }
+        }
+        Ok(wanted)
     }
 
     fn spec(&mut self, item: &Item<'_>, window: &Window<'_>, spec: usize, when: When) -> Compared {

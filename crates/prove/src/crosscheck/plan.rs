@@ -2,7 +2,7 @@
 
 use crate::condition::Condition;
 use crate::lower::Lowering;
-use crate::lower::record::{Fact, Meaning, Record, Selector, Source, Translated, Whole};
+use crate::lower::record::{Carrier, Fact, Meaning, Record, Selector, Source, Translated, Whole};
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use heardof_core::ir::sorts::Ty;
@@ -116,6 +116,8 @@ impl<'a> Plan<'a> {
             Source::Round { round: k, .. } => Origin::Round(round(k)).to_string(),
             Source::Unblocked { round: k, .. } => Origin::Unblocked(round(k)).to_string(),
             Source::RoundNumber { .. } => Origin::Sort("round").to_string(),
+            Source::Signatures(Carrier::State { field, .. }) => format!("signatures in {}", self.algorithm.fields[field].name),
+            Source::Signatures(Carrier::Forged { round: k, .. }) => format!("signatures in forged messages of {}", round(k)),
             // A helper is compared as a part of the functions that call it.
             Source::Spec { spec, .. } if self.algorithm.specs[spec].kind == SpecKind::Helper => return None,
             Source::Spec { spec, .. } => self.algorithm.specs[spec].name.clone(),
@@ -147,6 +149,9 @@ impl<'a> Plan<'a> {
     fn facts(&self, conditions: &[&Condition], translations: &[Item<'a>]) -> Vec<Item<'a>> {
         let mut assumed: BTreeSet<Term> = conditions.iter().flat_map(|c| &c.hypotheses).map(|h| h.formula).collect();
         translations.iter().flat_map(|item| &item.axioms).for_each(|axiom| _ = assumed.remove(&axiom.formula));
+        // A fact that is a translation need not hold in arbitrary states.
+        let restrictions = translations.iter().filter(|item| matches!(item.source, Some(Source::Signatures(_))));
+        restrictions.flat_map(|item| item.conjunctions.iter().flatten()).for_each(|formula| _ = assumed.remove(formula));
         let item = |fact: &Fact| Item {
             name: fact.label.clone(),
             source: None,

@@ -10,6 +10,7 @@ use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Tape;
+use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
 
@@ -17,6 +18,8 @@ use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
 const MAX_RESOLUTIONS: usize = 16;
 /// How often parameters are drawn until they satisfy the resilience condition.
 const PARAMETER_DRAWS: usize = 6;
+/// How often a forged message is drawn until its signatures are valid.
+const FORGERY_DRAWS: usize = 3;
 /// The latest phase in which an execution starts.
 const MAX_FIRST_PHASE: u64 = 12;
 /// An execution ends before a state with a larger number.
@@ -27,6 +30,7 @@ pub(super) struct Run<'a> {
     pub(super) machine: &'a dyn Machine,
     pub(super) n: usize,
     pub(super) parameters: Datum,
+    faults: Faults,
     pub(super) byzantine: Set<Pid>,
     pub(super) inputs: Vec<Datum>,
     /// The results of `init`; empty if it is stuck.
@@ -83,12 +87,12 @@ impl<'a> Run<'a> {
         let (n, salt) = (sampler.n, sampler.bits());
         let inputs = (0..n).map(|_| sampler.value(&plan.algorithm.input)).collect();
         let (first, states, steps) = (vec![], vec![], vec![]);
-        let mut run = Run { machine, n, parameters, byzantine, inputs, first, first_round: 0, states, steps, failure: None, salt };
-        run.failure = run.execute(plan, faults, sampler).err();
+        let mut run = Run { machine, n, parameters, faults, byzantine, inputs, first, first_round: 0, states, steps, failure: None, salt };
+        run.failure = run.execute(plan, sampler).err();
         run
     }
 
-    fn execute(&mut self, plan: &Plan<'_>, faults: Faults, sampler: &mut Sampler<'_>) -> Result<(), Failure> {
+    fn execute(&mut self, plan: &Plan<'_>, sampler: &mut Sampler<'_>) -> Result<(), Failure> {
         self.first = self.initial_states(plan, sampler)?;
         let mut system = self.start(sampler);
         self.first_round = system.round;
@@ -106,7 +110,7 @@ impl<'a> Run<'a> {
                 break;
             }
             let running = self.running(plan, &system).map_err(failure(Source::Halted))?;
-            let step = self.step(plan, &system, (faults, coordinator), &running, sampler);
+            let step = self.step(plan, &system, coordinator, &running, sampler);
             system.kernel.retain(|q| step.ho.active.all(|p| step.ho.heard[p.index()].contains(q)));
             system.round += 1;
             system.now.clone_from(&step.after);
@@ -124,6 +128,11 @@ impl<'a> Run<'a> {
     pub(super) fn coordinator(&self, phase: usize) -> Result<Pid, Stuck> {
         let coordinator = self.machine.coordinator(Phase::new(phase), self.n, &self.parameters)?;
         self.existing(Datum::Pid(coordinator)).map(|_| coordinator)
+    }
+    /// The signatures that exist in a state.
+    pub(super) fn knowledge<'s>(&'s self, system: &'s SystemData) -> Knowledge<'s> {
+        let f = if let Faults::Byzantine { at_most } = self.faults { at_most } else { 0 };
+        Knowledge::new(&self.machine.algorithm().state, &system.now, &self.byzantine, f)
     }
     /// The context of a process in a step.
     pub(super) fn moment<'s>(&'s self, step: &'s Step, id: Pid) -> Moment<'s> {
@@ -206,14 +215,14 @@ impl<'a> Run<'a> {
         Ok(running)
     }
 
-    fn step(&self, plan: &Plan<'_>, system: &SystemData, given: (Faults, Pid), running: &Set<Pid>, sampler: &mut Sampler<'_>) -> Step {
-        let ((faults, coordinator), round) = (given, system.round % self.rounds_per_phase());
-        let ho = self.adversary(system, faults, running, sampler);
+    fn step(&self, plan: &Plan<'_>, system: &SystemData, coordinator: Pid, running: &Set<Pid>, sampler: &mut Sampler<'_>) -> Step {
+        let round = system.round % self.rounds_per_phase();
+        let ho = self.adversary(system, running, sampler);
         let request =
             |_| if plan.has_requests && sampler.percent(60) { Datum::some(sampler.value(&plan.algorithm.request)) } else { Datum::NONE };
         let requests = (0..self.n).map(request).collect();
-        let receivers = if faults == Faults::Benign { 0 } else { self.n };
-        let forged = (0..receivers).map(|_| (0..self.n).map(|_| sampler.value(&plan.algorithm.rounds[round].message)).collect()).collect();
+        let receivers = if self.faults == Faults::Benign { 0 } else { self.n };
+        let forged = (0..receivers).map(|_| (0..self.n).map(|_| self.forgery(system, round, sampler)).collect()).collect();
         let mailboxes = Err(Stuck::Native("the round has no formula".into()));
         let mut step = Step { ho, coordinator, requests, forged, mailboxes, updates: vec![], after: system.now.clone() };
         if plan.is_translated(Source::Round { round, step: 0 }) {
@@ -233,8 +242,15 @@ impl<'a> Run<'a> {
         step
     }
 
+    /// Any message, preferably one with valid signatures. Some must be invalid, to show that the formulas reject them.
+    fn forgery(&self, system: &SystemData, round: usize, sampler: &mut Sampler<'_>) -> Datum {
+        let (sort, knowledge) = (&self.machine.algorithm().rounds[round].message, self.knowledge(system));
+        let admitted = (0..FORGERY_DRAWS).map(|_| sampler.value(sort)).find(|message| knowledge.admits(sort, message));
+        admitted.unwrap_or_else(|| sampler.value(sort))
+    }
+
     /// Heard-of sets, corruptions and coins.
-    fn adversary(&self, system: &SystemData, faults: Faults, running: &Set<Pid>, sampler: &mut Sampler<'_>) -> HeardOfData {
+    fn adversary(&self, system: &SystemData, running: &Set<Pid>, sampler: &mut Sampler<'_>) -> HeardOfData {
         let senders = running.union(&self.byzantine);
         let draw = |sampler: &mut Sampler<'_>| {
             let share = *sampler.one_of(&[0, 40, 75, 75, 100, 100]);
@@ -243,7 +259,7 @@ impl<'a> Run<'a> {
         let uniform = sampler.percent(30).then(|| draw(sampler));
         let heard = |p| if running.contains(&p) { uniform.clone().unwrap_or_else(|| draw(sampler)) } else { Set::new() };
         let heard: Vec<Set<Pid>> = Pid::all(self.n).map(heard).collect();
-        let safe = |heard: &Set<Pid>| match faults {
+        let safe = |heard: &Set<Pid>| match self.faults {
             Faults::Value { at_most } => heard.difference(&some_of(sampler, heard, at_most)),
             Faults::Benign | Faults::Byzantine { .. } => heard.difference(&self.byzantine),
         };

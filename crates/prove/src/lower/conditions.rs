@@ -3,6 +3,7 @@
 use super::bounds::checked;
 use super::eval::{Eval, Hearing, Obligation};
 use super::rounds::{Relation, relation};
+use super::signatures;
 use super::sources::Source;
 pub(super) use super::sources::When;
 use super::value::Value;
@@ -192,7 +193,17 @@ impl<'a> Assembly<'a> {
         let mut draft = self.draft(k);
         let invariants = self.invariants(k);
         self.assume_specs(&mut draft, Origin::Invariant, &invariants, Place::HERE);
+        self.assume_signatures(&mut draft, 0);
         draft
+    }
+    /// Assumes that the signatures and certificates in a copy of the state are valid.
+    pub(super) fn assume_signatures(&mut self, draft: &mut Draft, copy: usize) {
+        for field in 0..self.algorithm.source.fields.len() {
+            match self.world.valid_field(copy, field) {
+                Ok(formula) => draft.assume(Origin::Axiom(signatures::NAME), formula),
+                Err(_) => draft.misses(signatures::NAME),
+            }
+        }
     }
     /// Assumes round `k` from copy `step` of the state, and what its heard-of sets satisfy.
     pub(super) fn assume_round(&mut self, draft: &mut Draft, k: usize, step: usize, good: &[usize]) -> Lowered<()> {
@@ -284,6 +295,9 @@ impl<'a> Assembly<'a> {
             if condition.hypotheses.len() == before {
                 break;
             }
+        }
+        if !self.world.corruption.unrestricted.is_disjoint(&symbols) && !condition.missing.iter().any(|name| name == signatures::NAME) {
+            condition.missing.push(signatures::NAME.into());
         }
         if let (Some(phase), Some(round)) = (self.world.numbers.get("phase"), self.world.numbers.get("round"))
             && symbols.contains(phase)

@@ -8,7 +8,7 @@
 //!
 //! `altered` and `forged` are the adversary's choice in a round and stand for anything, so what differs from what was sent is among
 //! the altered ones, and a message may be made up where none was sent. A message that is lost is no fault of its own: its sender is
-//! then not in HO(i).
+//! then not in HO(i). Only signatures cannot be made up: see `signatures`.
 //!
 //! Source: M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating corrupted communication. PODC 2007,
 //! Section 2.
@@ -118,6 +118,7 @@ impl World<'_> {
             let message = self.abstracted(&round.message);
             let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &message, of);
             self.ranges(&symbols, &message, &arguments);
+            self.restrict_forged(key.0, step, &symbols);
             self.corruption.forged.insert(key, symbols);
         }
         let forged = self.corruption.forged[&key].at(&mut self.terms, &[j, receiver]);

@@ -107,6 +107,7 @@ impl Assembly<'_> {
             if number < to {
                 let invariants = self.invariants((k + 1) % length);
                 self.assume_specs(draft, Origin::Invariant, &invariants, self.world.after_round(k, step));
+                self.assume_signatures(draft, step + 1);
             }
         }
         Ok(())

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
 pub(crate) use super::reserved::Reserved;
-pub(crate) use super::sources::{Place, Source, Translated, Waiting, When};
+pub(crate) use super::sources::{Carrier, Place, Source, Translated, Waiting, When};
 pub(crate) use super::symbols::field_name;
 pub(crate) use super::value::keys::parts as key_parts;
 pub(crate) use super::world::{Fact, Rotation};

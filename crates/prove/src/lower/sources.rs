@@ -67,6 +67,17 @@ pub(crate) enum Source {
     Spec { spec: usize, when: When },
     /// The relation between round number and phase number if copy 0 is the state before this round.
     RoundNumber { round: usize },
+    /// The signatures and certificates in these values are valid.
+    Signatures(Carrier),
+}
+
+/// Values that may contain signatures.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Carrier {
+    /// A field, by its index, in the states of the correct processes.
+    State { copy: usize, field: usize },
+    /// What is heard from faulty processes in a round that starts at copy `step` of the state.
+    Forged { round: usize, step: usize },
 }
 
 /// The formulas of one [`Source`].

@@ -320,4 +320,6 @@ pub(super) struct Corruption {
     pub(super) faulty: Option<Fun>,
     /// By the round, and the copy of the state before it.
     pub(super) forged: BTreeMap<(usize, usize), Symbols>,
+    /// The symbols of forged messages whose signatures have no formula.
+    pub(super) unrestricted: BTreeSet<Fun>,
 }
