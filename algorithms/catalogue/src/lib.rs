@@ -65,6 +65,8 @@ const ALGORITHMS: &[Text] = &[
     text!("bracha_broadcast").reasons(reasons!("bracha_broadcast")),
     text!("pbft_normal").reasons(reasons!("pbft_normal")),
     text!("pbft_view_change"),
+    text!("tendermint"),
+    text!("hotstuff"),
     text!("token_ring")
         .reasons(reasons!("token_ring"))
         .gap("the prover leaves a count of tokens unknown; checked for n = 1..4 from every state that has one token, and from all others"),
@@ -93,6 +95,7 @@ const PUBLISHED: &[Text] = &[
     wrong!("ben_or_silent_heard", published::ben_or_silent_heard),
     wrong!("ben_or_two_votes", published::ben_or_two_votes),
     wrong!("byzantine_ben_or_lemma8", published::byzantine_ben_or_lemma_8),
+    wrong!("hotstuff_unchecked_step", published::hotstuff_unchecked_step),
     wrong!("k_set_flood_min_early", published::k_set_flood_min_early),
     wrong!("kafka_high_watermark", published::kafka_high_watermark),
     wrong!("last_voting_any_value", published::last_voting_any_value),
@@ -112,6 +115,7 @@ const PUBLISHED: &[Text] = &[
     wrong!("raft_no_previous_term", published::raft_no_previous_term),
     wrong!("raft_stale_candidate", published::raft_stale_candidate),
     wrong!("short_last_voting_slow", published::short_last_voting_slow),
+    wrong!("tendermint_stale_polka", published::tendermint_stale_polka),
     wrong!("two_phase_commit_published", published::two_phase_commit_published),
     wrong!("two_phase_commit_timeout", published::two_phase_commit_timeout),
 ];
