@@ -14,7 +14,7 @@ use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure};
 use crate::show::{json, now, program};
-use crate::simulate::lies::{default_parameters, most_tolerant};
+use crate::simulate::lies::most_tolerant;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::ir::lifetime::{Lifetime, reads_requests};
@@ -23,7 +23,7 @@ use heardof_core::trace::{Findings, Forgeries, Trace};
 use heardof_core::{Datum, Pid, Set};
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
-use heardof_sim::campaign::tolerated;
+use heardof_sim::campaign::{byzantine, tolerated};
 use incarnations::{Kills, Lived, Lives};
 use process::Process;
 use serde_json::json;
@@ -171,11 +171,9 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
 /// The parameters: those given, the others the first admissible ones that tolerate the most faulty members.
 fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
-    let found = match args.faulty[..] {
-        [] => default_parameters(entry, args.n, &given),
-        // With value faults, the messages of a faulty member count as altered.
-        _ => most_tolerant(entry, args.n, &given, tolerated).map(|(parameters, _)| parameters),
-    };
+    // With value faults, the messages of a faulty member count as altered.
+    let bound = |faults| byzantine(faults).max(tolerated(faults).min(args.faulty.len()));
+    let found = most_tolerant(entry, args.n, &given, bound).map(|(parameters, _)| parameters);
     found.ok_or_else(|| no_parameters(entry, args.n, &args.parameters))
 }
 

@@ -22,7 +22,7 @@ pub fn default_parameters(entry: &Entry, n: usize, given: &[(String, Datum)]) ->
 }
 
 /// The first admissible parameters for `n` processes whose faults have the greatest `bound`.
-pub fn most_tolerant(entry: &Entry, n: usize, given: &[(String, Datum)], bound: fn(Faults) -> usize) -> Option<(Datum, Faults)> {
+pub fn most_tolerant(entry: &Entry, n: usize, given: &[(String, Datum)], bound: impl Fn(Faults) -> usize) -> Option<(Datum, Faults)> {
     // Without `faults` all parameters are equal in that respect, and the first one is soon found.
     let candidates = if entry.machine.algorithm().faults.is_some() { usize::MAX } else { 1 };
     let with_faults = |parameters| {
