@@ -187,7 +187,7 @@ impl Typed for Lazy {
         Lazy::run(self, |of| of.liars(plan))
     }
     fn with_lies(&self, lies: &[Lie]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), Fixed { lies: lies.to_vec(), ..self.1.clone() })))
+        Some(Box::new(Lazy(self.0.clone(), Fixed { lies: Some(lies.to_vec()), ..self.1.clone() })))
     }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
         Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))

@@ -70,7 +70,7 @@ pub trait Typed: Send + Sync {
     fn liars(&self, _: &Plan) -> Liars {
         Liars::default()
     }
-    /// The same algorithm, simulated only with these lies; `None` if it cannot be.
+    /// The same algorithm, simulated with as many faulty members as it tolerates and with these lies; `None` if it cannot be.
     fn with_lies(&self, _: &[Lie]) -> Option<Box<dyn Typed>> {
         None
     }
@@ -123,7 +123,11 @@ impl<P: Described> Of<P> {
     }
 
     fn choices_of(&self, sizes: &[usize]) -> Choices<P> {
-        Choices::with_lies(sizes, VALUES, &self.1.parameters, &self.1.lies).heeding_text().with_rounds(self.1.rounds)
+        let choices = match &self.1.lies {
+            Some(lies) => Choices::with_lies(sizes, VALUES, &self.1.parameters, lies),
+            None => Choices::with_parameters(sizes, VALUES, &self.1.parameters),
+        };
+        choices.heeding_text().with_rounds(self.1.rounds)
     }
 
     /// The inputs and parameters that there are for the sizes of the swarm. Sizes for which no parameter is admissible are left out.
@@ -149,12 +153,13 @@ pub(crate) struct Fixed {
     pub(crate) parameters: Vec<(String, Datum)>,
     /// The length of a long-lived instance.
     pub(crate) rounds: usize,
-    pub(crate) lies: Vec<Lie>,
+    /// `None`: no process lies, and runs have any admissible parameters.
+    pub(crate) lies: Option<Vec<Lie>>,
 }
 
 impl Default for Fixed {
     fn default() -> Fixed {
-        Fixed { parameters: vec![], rounds: heardof_sim::campaign::DEFAULT_ROUNDS, lies: Lie::ALL.to_vec() }
+        Fixed { parameters: vec![], rounds: heardof_sim::campaign::DEFAULT_ROUNDS, lies: None }
     }
 }
 
@@ -248,7 +253,7 @@ impl<P: Described> Typed for Of<P> {
         self.choices_of(&[plan.n]).liars(plan)
     }
     fn with_lies(&self, lies: &[Lie]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Of::<P>::fixing(Fixed { lies: lies.to_vec(), ..self.1.clone() })))
+        Some(Box::new(Of::<P>::fixing(Fixed { lies: Some(lies.to_vec()), ..self.1.clone() })))
     }
     fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
         Some(Box::new(Of::<P>::fixing(Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))

@@ -96,6 +96,11 @@ fn numbers_out_of_range() {
     refused(&here, "simulate one_third_rule --seeds 0", &["--seeds 0:"]);
     refused(&here, "simulate one_third_rule -n 2000", &["-n:", "at most 1024 processes", "2000"]);
     refused(&here, "simulate one_third_rule --faults rain", &["--faults:", "`rain` is none of loss, delay"]);
+    refused(&here, "cluster one_third_rule --faulty 1", &["--faulty:", "tolerates 0 faulty members, found 1"]);
+    refused(&here, "cluster pbft_normal --faulty 1,2", &["--faulty:", "tolerates 1 faulty members, found 2"]);
+    refused(&here, "cluster pbft_normal --faulty 4", &["--faulty 4:", "0 to 3"]);
+    refused(&here, "cluster pbft_normal --faulty 1 --kill 1@0ms", &["--kill 1:", "expected a correct process"]);
+    refused(&here, "cluster pbft_normal --faulty 1 --lies alter", &["--lies alter:", "expected one of twins, favour, forge, claim"]);
     refused(&here, "cluster one_third_rule --seed x", &["--seed x:", "expected a number"]);
 }
 

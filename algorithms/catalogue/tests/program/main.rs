@@ -3,6 +3,7 @@
 mod bad_input;
 mod documents;
 mod evidence;
+mod faulty;
 mod files;
 mod ghosts;
 mod incomplete;

@@ -275,3 +275,17 @@ fn a_round_without_a_digest_needs_format_3_and_is_not_compared() {
     assert_eq!(outputs(&found.replay), outputs(&replay::<Walk>(&traces, PRINT).expect("one run")));
     refused(&[sparse(&traces[0], traces[0].header.lines())], "x.trace:6: expected a digest of the state in format 2, found none");
 }
+
+#[test]
+fn messages_need_format_4_and_count_only_for_processes_without_a_trace() {
+    let trace = parsed(&record(3, 4, 2)).remove(0);
+    let message = |from: usize, text: &str| Received::new(1, Pid::new(from), text.into()).line();
+    let messages = [message(0, "1"), message(2, "Some(\"a b\")"), message(1, "5"), message(1, "6")].concat();
+    let header = trace.header.lines_for_lies(Faults::Byzantine { at_most: 1 }).expect("processes may lie");
+    assert!(has_messages(header.as_bytes()) && trace.header.lines_for_lies(Faults::Byzantine { at_most: 0 }).is_none());
+    let (_, forgeries) = Forgeries::parse(&[("x.trace".into(), header.clone() + &messages)]).expect("a recording");
+    assert_eq!(*forgeries.faulty(), Set::of([1, 2].map(Pid::new)));
+    assert_eq!([0, 1, 2].map(|from| forgeries.get(1, Pid::new(0), Pid::new(from))), [None, Some("6"), Some("Some(\"a b\")")]);
+    refused(&[trace.header.lines() + &messages], "x.trace:6: expected a record, found `message 1 p0 1`");
+    refused(&[header + &message(3, "1")], "x.trace:6: expected a record, found `message 1 p3 1`");
+}
