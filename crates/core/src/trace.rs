@@ -323,7 +323,8 @@ impl Trace {
             if version == VERSION && matches!(record, Record::Round(RoundRecord { state: NO_DIGEST, .. })) {
                 return Err(fail(k + 1, format!("expected a digest of the state in format {VERSION}, found none")));
             }
-            if matches!(record, Record::Recovered(_)) {
+            // If processes may lie, one that has adopted outputs still helps the others in their rounds.
+            if matches!(record, Record::Recovered(_)) || version == MESSAGES_VERSION {
                 told_before = trace.forwarded.len();
             }
             trace.add(record, told_before).map_err(|problem| fail(k + 1, problem))?;

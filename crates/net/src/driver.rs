@@ -270,7 +270,7 @@ fn run_on<P: Specified>(
         (None, _) => None,
         (Some(path), Some(_)) => Some(TraceFile::append(path)?),
         // Whatever happened before anything was durable is void.
-        (Some(path), None) => Some(TraceFile::create(path, &trace_header)?),
+        (Some(path), None) => Some(TraceFile::create(path, &trace_header, P::faults(&parameters))?),
     };
     match back {
         Some(entry) => hosted.node.recover(INSTANCE, entry, &mut hosted.app).map_err(NetError::Recover)?,

@@ -19,7 +19,7 @@ use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
 use heardof_core::Pid;
 use heardof_core::process::{Faults, Process};
-use heardof_core::trace::{Header, algorithm_name};
+use heardof_core::trace::{Header, algorithm_name, has_messages};
 use heardof_core::value::{Value, digest_bytes};
 use heardof_node::storage::{Entry, Owner};
 use heardof_node::{Engine, InstanceId, Output, wire};
@@ -38,22 +38,25 @@ pub(crate) struct TraceFile {
     path: PathBuf,
     file: File,
     lines: String,
+    /// Whether its format has the received messages.
+    has_messages: bool,
 }
 
 impl TraceFile {
-    /// Begins a trace.
-    pub(crate) fn create(path: &Path, header: &Header) -> Result<TraceFile, NetError> {
-        TraceFile::begin(path, header.lines())
+    /// Begins a trace. It has the received messages if `faults` allows lies.
+    pub(crate) fn create(path: &Path, header: &Header, faults: Faults) -> Result<TraceFile, NetError> {
+        TraceFile::begin(path, header.lines_for_lies(faults).unwrap_or_else(|| header.lines()))
     }
 
     /// Begins a trace whose rounds may lack the digest of the state.
-    pub(crate) fn create_long_lived(path: &Path, header: &Header) -> Result<TraceFile, NetError> {
-        TraceFile::begin(path, header.lines_long_lived())
+    pub(crate) fn create_long_lived(path: &Path, header: &Header, faults: Faults) -> Result<TraceFile, NetError> {
+        TraceFile::begin(path, header.lines_for_lies(faults).unwrap_or_else(|| header.lines_long_lived()))
     }
 
     fn begin(path: &Path, lines: String) -> Result<TraceFile, NetError> {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
-        let mut trace = TraceFile { path: path.to_path_buf(), file: File::create(path).map_err(fail)?, lines };
+        let has_messages = has_messages(lines.as_bytes());
+        let mut trace = TraceFile { path: path.to_path_buf(), file: File::create(path).map_err(fail)?, lines, has_messages };
         trace.flush()?;
         Ok(trace)
     }
@@ -68,7 +71,7 @@ impl TraceFile {
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         let file = OpenOptions::new().append(true).open(path).map_err(fail)?;
         file.set_len(whole as u64).map_err(fail)?;
-        Ok(TraceFile { path: path.to_path_buf(), file, lines: String::new() })
+        Ok(TraceFile { path: path.to_path_buf(), file, lines: String::new(), has_messages: has_messages(&bytes) })
     }
 
     fn flush(&mut self) -> Result<(), NetError> {
@@ -323,6 +326,9 @@ impl Host {
     }
 
     fn outputs(&mut self, node: &mut dyn Engine, tell: &mut dyn FnMut(InstanceId, &Output)) -> Result<(), NetError> {
+        if let Some(trace) = self.trace.as_mut().filter(|trace| trace.has_messages) {
+            trace.lines.extend(node.take_received().iter().map(|received| received.line()));
+        }
         while let Some((instance, output)) = node.poll_output() {
             match &output {
                 Output::Record(record) => {

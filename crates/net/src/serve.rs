@@ -251,7 +251,7 @@ fn open<P: Process>(
     host.trace = match recording {
         None => None,
         Some((path, _)) if node.status(0).is_some() => Some(TraceFile::append(&path)?),
-        Some((path, header)) => Some(TraceFile::create_long_lived(&path, &header)?),
+        Some((path, header)) => Some(TraceFile::create_long_lived(&path, &header, P::faults(&cluster.parameters()?))?),
     };
     Ok((host, node))
 }

@@ -6,6 +6,7 @@
 use crate::{App, Counters, InstanceId, Node, Output};
 use heardof_core::Pid;
 use heardof_core::process::Process;
+use heardof_core::trace::Received;
 
 /// A node and its application. Each method is the one of [`Node`] with that name.
 #[derive(Debug)]
@@ -36,6 +37,10 @@ pub trait Engine {
     fn unfinished(&self, instance: InstanceId) -> Vec<Pid>;
     /// See [`Node::counters`].
     fn counters(&self) -> &Counters;
+    /// See [`Node::take_received`].
+    fn take_received(&mut self) -> Vec<Received> {
+        vec![]
+    }
 }
 
 impl<P: Process, A: App<P>> Engine for Hosted<P, A> {
@@ -65,5 +70,8 @@ impl<P: Process, A: App<P>> Engine for Hosted<P, A> {
     }
     fn counters(&self) -> &Counters {
         self.node.counters()
+    }
+    fn take_received(&mut self) -> Vec<Received> {
+        self.node.take_received()
     }
 }

@@ -12,6 +12,7 @@ use crate::signal::Signal;
 use crate::wire::{Header, SectionKind};
 use crate::{Config, Counters, Output};
 use heardof_core::context::Coin;
+use heardof_core::trace::Received;
 use heardof_core::{Datum, Pid, Process};
 use std::collections::VecDeque;
 
@@ -64,6 +65,8 @@ pub(crate) struct Shared {
     pub(crate) unheard: Vec<Pid>,
     /// The processes heard in the round that is being recorded, with digests of their messages.
     pub(crate) heard: Vec<(Pid, u64)>,
+    /// The messages of completed rounds, once the driver has [asked for them](crate::Node::take_received).
+    pub(crate) received: Option<Vec<Received>>,
     /// The outputs before that round.
     pub(crate) before: Vec<(&'static str, Datum)>,
     /// The part of coins that is the same for all instances.
@@ -92,6 +95,7 @@ impl Shared {
             scratch: vec![],
             unheard: vec![],
             heard: vec![],
+            received: None,
             before: vec![],
             coins: Coin::scramble(config.seed),
             incoming: None,

@@ -32,6 +32,8 @@ pub struct Process {
     pub was_cut_off: bool,
     /// Of a long-lived process: its outputs as it has reported them in this life.
     pub reported: BTreeMap<String, Value>,
+    /// It has seen the network violate an assumed predicate.
+    has_seen_violation: bool,
     /// How many requests it has read.
     pub requests_read: u64,
     /// It has refused a generated request.
@@ -61,6 +63,8 @@ impl Process {
         let why = self.errors.last().map_or(String::new(), |error| format!(": {error}"));
         match self.code {
             Some(0) => None,
+            // The replay judges the predicates, and knows all heard-of sets.
+            Some(1) if self.has_seen_violation && self.errors.is_empty() => None,
             Some(code) => Some(format!("ended with exit code {code}{why}")),
             None => (!self.killed && !self.was_cut_off).then(|| format!("was ended by a signal{why}")),
         }
@@ -136,7 +140,8 @@ impl Process {
             }
             Some("remembered") => event["outputs"].as_array().into_iter().flatten().for_each(|output| self.set(output)),
             Some("refused") => self.errors.push(event["why"].as_str().unwrap_or_default().to_string()),
-            Some("recovered" | "broken" | "disk_full" | "disk_has_room") => {}
+            Some("broken") => self.has_seen_violation = true,
+            Some("recovered" | "disk_full" | "disk_has_room") => {}
             Some("end") => self.end = Some(event),
             _ => self.errors.push(format!("unknown event: {line}")),
         }

@@ -113,7 +113,7 @@ pub fn run_long_lived<P: Specified>(
     let header = Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
     host.trace = match &options.trace {
         None => None,
-        Some(path) if entries.is_empty() => Some(TraceFile::create_long_lived(path, &header)?),
+        Some(path) if entries.is_empty() => Some(TraceFile::create_long_lived(path, &header, P::faults(&parameters))?),
         Some(path) => Some(TraceFile::append(path)?),
     };
     if entries.is_empty() {

@@ -8,6 +8,7 @@ use crate::send_queues::TooLarge;
 use crate::shared::{Doing, Shared};
 use crate::wire::SectionKind;
 use heardof_core::process::{PooledVisitor, Process, Progress, Round, Rounds, State};
+use heardof_core::trace::Received;
 use heardof_core::value::{Value, decode_all, digest_bytes};
 use heardof_core::{Context, Datum, Mailbox, Map, Outbox, Pid, Pool};
 use std::cell::Cell;
@@ -251,7 +252,7 @@ impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
             return false;
         }
         if by_deadline || shared.config.record || shared.config.tell {
-            write_down(state, mailbox, shared, by_deadline);
+            write_down(state, mailbox, ctx.round(), shared, by_deadline);
         }
         if why != Why::CatchUp || !injected(Bug::UpdateSkipped) {
             shared.run(Doing::Update, || R::update(state, mailbox, ctx));
@@ -273,7 +274,7 @@ pub(crate) fn digest_in<T: Value>(memory: &mut Vec<u8>, value: &T) -> u64 {
 /// Saves the data that is needed after `update`: the processes missing at a deadline, the old outputs, and the heard-of set.
 #[cold]
 #[inline(never)]
-fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, shared: &mut Shared, by_deadline: bool) {
+fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, round: usize, shared: &mut Shared, by_deadline: bool) {
     if by_deadline {
         miss(mailbox, shared);
     }
@@ -282,6 +283,10 @@ fn write_down<P: Process, M: Value>(state: &P, mailbox: &Mailbox<M>, shared: &mu
     }
     if shared.config.record {
         shared.heard = mailbox.iter().map(|(q, message)| (q, digest_in(&mut shared.scratch, message))).collect();
+    }
+    if let Some(received) = &mut shared.received {
+        let of_others = mailbox.iter().filter(|(q, _)| *q != shared.config.me);
+        received.extend(of_others.map(|(q, message)| Received::new(round, q, message.to_datum().to_string())));
     }
 }
 

@@ -4,6 +4,7 @@ use super::Node;
 use crate::clock::Pace;
 use crate::wire::Opening;
 use heardof_core::process::Process;
+use heardof_core::trace::Received;
 use heardof_core::value::digest_bytes;
 
 impl<P: Process> Node<P> {
@@ -14,6 +15,12 @@ impl<P: Process> Node<P> {
         self.alias = alias.map(|alias| digest_bytes(alias.as_bytes()));
         self.opening = Opening::new(self.header);
         self.shared.send_queues.set_header(self.header);
+    }
+
+    /// The messages of others in the rounds that were [recorded](crate::Config::record) since the last call. The node keeps them only from
+    /// the first call on. A recording needs them if processes may lie.
+    pub fn take_received(&mut self) -> Vec<Received> {
+        std::mem::take(self.shared.received.get_or_insert_default())
     }
 
     /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now on, and the grace period in proportion.
