@@ -5,17 +5,18 @@ mod long_lived;
 pub use crate::typed::Benched;
 
 use crate::args;
-use crate::check::{admissible, no_parameters};
+use crate::check::no_parameters;
 use crate::cluster::written;
 use crate::page::Page;
 use crate::page::plot::{Axis, Plot, Series};
 use crate::registry::{Entry, Registry};
 use crate::show::{grouped, json, now, program, spinner, table};
+use crate::simulate::lies::default_parameters;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
 use heardof_core::ir::lifetime::Lifetime;
-use heardof_net::{Cluster, Load, Measured, Recovery, ServeOptions};
+use heardof_net::{Cluster, Load, Measured, Recovery, ServeOptions, SigningCost};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -41,13 +42,16 @@ struct Setup<'a> {
     argument: &'a str,
     /// The parameters under load: name and value.
     parameters: Vec<(String, String)>,
+    /// Whether the algorithm has signatures.
+    signs: bool,
 }
 
 impl<'a> Setup<'a> {
-    /// With the first admissible parameters. The processes read theirs from the cluster file.
+    /// With the default parameters. The processes read theirs from the cluster file.
     fn of(entry: &'a Entry, args: &args::Bench) -> Result<Setup<'a>, Failure> {
-        let found = || admissible(&*entry.machine, args.n, &[]).next().ok_or_else(|| no_parameters(entry, args.n, &[]));
-        Ok(Setup { argument: entry.argument(), parameters: if args.process.is_some() { vec![] } else { written(&found()?) } })
+        let found = || default_parameters(entry, args.n, &[]).ok_or_else(|| no_parameters(entry, args.n, &[]));
+        let parameters = if args.process.is_some() { vec![] } else { written(&found()?) };
+        Ok(Setup { argument: entry.argument(), parameters, signs: entry.machine.algorithm().has_signatures() })
     }
 }
 
@@ -72,6 +76,7 @@ impl<'a> Loaded<'a> {
             setup: Setup {
                 argument: benched.name,
                 parameters: benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
+                signs: benched.signs,
             },
             run: Box::new(|cluster, me, options, amount| Ok((benched.run)(cluster, me, options, amount)?)),
         })
@@ -125,6 +130,7 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
     let mut cells = vec![["in flight", "instances per second", "CPU per instance", "p50", "p99"].map(String::from).to_vec()];
     cells.extend(rows.iter().map(Row::cells));
     print!("{}", table(&cells));
+    rows.iter().filter_map(Row::signing).for_each(|line| println!("{line}"));
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| println!("{problem}"));
     Ok(verdict)
 }
@@ -153,6 +159,7 @@ fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> 
     let options = ServeOptions { storage: args.storage.clone(), ..ServeOptions::new(1) };
     let amount = Load { proposer: Pid::new(0), in_flight: args.in_flight[0], lasts: args.lasts, patience: PATIENCE };
     let found = (benched.run)(&cluster, cluster.process(me)?, &options, amount)?;
+    let signing = SigningCost::measure(&cluster, cluster.process(me)?)?;
     let quantile = |q: f64| found.latency.value_at_quantile(q);
     println!(
         "{}",
@@ -161,6 +168,9 @@ fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> 
             "digest": format!("{:016x}", found.digest), "p50_ns": quantile(0.5), "p99_ns": quantile(0.99), "p999_ns": quantile(0.999),
             "alarms": found.alarms, "overflow": found.served.overflow, "rounds": found.served.counters.rounds,
             "frames": found.served.counters.frames_out,
+            "signing": signing.map(|cost| json!({
+                "signed": cost.signed, "verified": cost.verified, "cpu_seconds": cost.cpu.map(|cpu| cpu.as_secs_f64()),
+            })),
         })
     );
     Ok(Verdict::Holds)
@@ -185,7 +195,7 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
     let file = folder.join("cluster.toml");
     let addresses = heardof_net::reserve_addresses(args.n).map_err(|e| Failure::usage(format!("no free port: {e}")))?;
     std::fs::write(&file, cluster_file(benched, args, &addresses)).map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
-    crate::run::secure(args.transport, &file)?;
+    crate::run::secure(args.transport, benched.signs, &file)?;
     let own = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
     let spawn = |id: usize| -> Result<Child, Failure> {
         let mut command = Command::new(&own);
@@ -235,6 +245,19 @@ impl Row {
     /// Microseconds of CPU an instance takes at all processes together.
     fn cpu(&self) -> Option<f64> {
         self.processes.iter().map(|p| Some(p["cpu_seconds"].as_f64()? * 1e6 / p["decided"].as_f64()?.max(1.0))).sum()
+    }
+    /// The share of signatures in that, if there are any.
+    fn signing(&self) -> Option<String> {
+        let sum = |field: &str| -> Option<f64> {
+            self.processes.iter().map(|p| Some(p["signing"][field].as_f64()? / p["decided"].as_f64()?.max(1.0))).sum()
+        };
+        let (signed, verified, alone) = (sum("signed")?, sum("verified")?, sum("cpu_seconds").filter(|cpu| *cpu > 0.0)? * 1e6);
+        Some(format!(
+            "{} in flight: an instance signs {signed:.1} times and verifies {verified:.1} times, which alone takes {alone:.0} µs; \
+             its CPU time is {:.2} times that",
+            grouped(self.in_flight.into()),
+            self.cpu()? / alone
+        ))
     }
     /// A time that the proposer measured, in microseconds.
     fn micros(&self, field: &str) -> Option<f64> {

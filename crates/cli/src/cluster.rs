@@ -196,7 +196,7 @@ impl Plan<'_> {
         std::fs::write(&file, self.cluster_file(&addresses)).map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
         // What an earlier run with this seed has left, which had the same name.
         let _ = std::fs::remove_dir_all(self.folder.join(self.certificates()));
-        secure(self.args.transport, &file)?;
+        secure(self.args.transport, self.entry.machine.algorithm().has_signatures(), &file)?;
         if let Some(storage) = self.storage() {
             let _ = std::fs::remove_dir_all(storage);
         }

@@ -172,9 +172,9 @@ fn say(news: &Event<'_>, as_json: bool) {
     }
 }
 
-/// A cluster for one run gets its certificates with its file.
-pub fn secure(transport: TransportKind, file: &Path) -> Result<(), Failure> {
-    if transport == TransportKind::Tls {
+/// A cluster for one run gets its certificates and signing keys with its file, if it needs them.
+pub fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), Failure> {
+    if transport == TransportKind::Tls || signs {
         heardof_net::make_certificates(&Cluster::read(file)?)?;
     }
     Ok(())
@@ -183,8 +183,15 @@ pub fn secure(transport: TransportKind, file: &Path) -> Result<(), Failure> {
 /// `certificates`: for a cluster that has none.
 pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
+    let had_authority = cluster.certificates.join(heardof_net::AUTHORITY).exists();
     heardof_net::make_certificates(&cluster)?;
     let folder = cluster.certificates.display();
-    println!("{folder}: ca.pem for all processes, and a certificate and a key for each process, such as p0.pem and p0.key");
+    if had_authority {
+        println!("{folder}: kept the certificates; added signers.pem for all processes, and a signing key for each, such as p0.sign");
+    } else {
+        println!(
+            "{folder}: ca.pem and signers.pem for all processes, and three files for each process, such as p0.pem, p0.key and p0.sign"
+        );
+    }
     Ok(Verdict::Holds)
 }

@@ -312,6 +312,7 @@ pub struct Benched {
     pub name: &'static str,
     /// Its parameters under load: name and value.
     pub parameters: &'static [(&'static str, &'static str)],
+    pub(crate) signs: bool,
     pub(crate) run: Box<Run>,
 }
 
@@ -326,6 +327,12 @@ impl Benched {
         decision: fn(&P) -> u64,
     ) -> Benched {
         let workload = Workload::<P> { input, decision };
-        Benched { name, parameters, run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &workload)) }
+        let signs = heardof_node::statement_sort::<P>().is_some();
+        Benched {
+            name,
+            parameters,
+            signs,
+            run: Box::new(move |cluster, me, options, amount| load(cluster, me, options, amount, &workload)),
+        }
     }
 }

@@ -420,6 +420,10 @@ impl Algorithm {
         let mut predicates = self.specs.iter().filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. })).peekable();
         predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
     }
+    /// Whether it uses `heardof::signatures`.
+    pub fn has_signatures(&self) -> bool {
+        self.rounds.iter().map(|round| &round.message).chain([&self.state]).any(Sort::has_signatures)
+    }
     /// Every function of the text: process, rounds, helpers, specification.
     pub fn all_functions(&self) -> impl Iterator<Item = &Function> {
         std::iter::once(&self.init)

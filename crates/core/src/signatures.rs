@@ -11,6 +11,8 @@ mod library;
 use crate::context::is_quorum;
 use crate::datum::{Datum, Sort};
 use crate::{Pid, Set};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 /// The file that has the source of `heardof::signatures` as the body of a macro.
 pub const LIBRARY: &str = include_str!("signatures/library.rs");
@@ -59,6 +61,22 @@ impl Sort {
     /// Whether it is one of these three.
     pub(crate) fn is_of_signatures(&self) -> bool {
         self.as_signed().or(self.as_certificate()).or(self.as_signing_key()).is_some()
+    }
+
+    /// The sorts of the statements of all these three inside.
+    pub(crate) fn statements(&self) -> Vec<Sort> {
+        let found = RefCell::new(vec![]);
+        self.any(&|part| {
+            found.borrow_mut().extend(part.as_signed().or(part.as_certificate()).or(part.as_signing_key()).cloned());
+            false
+        });
+        found.into_inner()
+    }
+
+    /// The sort of the statements inside. An algorithm has only one.
+    #[doc(hidden)]
+    pub fn statement(&self) -> Option<Sort> {
+        self.statements().pop()
     }
 
     /// Whether it has one of these three inside.
@@ -133,7 +151,7 @@ impl<'a> Knowledge<'a> {
     }
 
     /// The statements that the correct process `p` has signed.
-    pub fn signed_by(&self, p: Pid) -> Option<&'a std::collections::BTreeSet<Datum>> {
+    pub fn signed_by(&self, p: Pid) -> Option<&'a BTreeSet<Datum>> {
         let Datum::Struct(_, _, fields) = self.states.get(p.index())? else { return None };
         let Datum::Struct(_, _, key) = fields.get(self.key?)? else { return None };
         if let Datum::Set(statements) = key.first()? { Some(statements) } else { None }

@@ -1,16 +1,19 @@
 //! Certificates for a cluster that has no authority of its own yet.
 
+use crate::keys::{SIGNERS, private_file};
 use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_files, certificate_name, files_of};
 use crate::{Cluster, NetError};
 use heardof_core::Pid;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    PKCS_ED25519,
 };
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
 
-/// Makes an authority, and with it a certificate and a key for every process of the cluster, in the folder that its file names.
+/// Makes an authority, and with it a certificate, a key and a signing key for every process of the cluster, in the folder that its file
+/// names. A folder that has an authority but no signing keys gets only these.
 ///
 /// The authority's key is discarded, so no further certificate can be issued, and a cluster that changes needs a new set. The certificates
 /// do not expire. An existing file is an error and is not overwritten.
@@ -18,6 +21,9 @@ pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
     let folder = &cluster.certificates;
     fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.clone(), error })?;
     let fail = |error: rcgen::Error| cluster.problem(format!("cannot create certificates for this cluster: {error}"));
+    if folder.join(AUTHORITY).exists() && !folder.join(SIGNERS).exists() {
+        return make_signing_keys(cluster);
+    }
     let name = format!("authority of {}", cluster.name);
     let authority = KeyPair::generate().and_then(|key| CertifiedIssuer::self_signed(authority(&name)?, key)).map_err(fail)?;
     write(&folder.join(AUTHORITY), &authority.pem(), 0o644)?;
@@ -27,7 +33,17 @@ pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
         write(&files.0, &certificate, 0o644)?;
         write(&files.1, &key, 0o600)?;
     }
-    Ok(())
+    make_signing_keys(cluster)
+}
+
+fn make_signing_keys(cluster: &Cluster) -> Result<(), NetError> {
+    let mut signers = String::new();
+    for process in Pid::all(cluster.n()) {
+        let key = KeyPair::generate_for(&PKCS_ED25519).map_err(|error| cluster.problem(format!("cannot create a signing key: {error}")))?;
+        write(&private_file(cluster, process), &key.serialize_pem(), 0o600)?;
+        signers += &format!("{process}\n{}", key.public_key_pem());
+    }
+    write(&cluster.certificates.join(SIGNERS), &signers, 0o644)
 }
 
 /// Issues a certificate and a key for each holder. A holder is a list of names, and the first one names its files. For clusters that

@@ -262,6 +262,7 @@ fn run_on<P: Specified>(
     let monitor = Monitor::new(me, n, parameters.clone());
     let trace_header = Header::of::<P>(options.fingerprint, &cluster.name, me, n, &parameters, &input);
     let mut hosted = Hosted { node: Node::<P>::new(config).map_err(NetError::Start)?, app: Single(None) };
+    crate::keys::equip(&mut hosted.node, cluster, me)?;
     if cluster.transport != TransportKind::Udp {
         hosted.node.allow_large_messages();
     }

@@ -21,6 +21,7 @@ mod driver;
 mod error;
 pub mod garbage;
 mod host;
+mod keys;
 mod listener;
 mod load;
 mod local;
@@ -45,6 +46,7 @@ pub use driver::{Application, Ending, Event, Options, Outcome, Report, Session, 
 pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
+pub use keys::{SigningCost, signing_keys};
 pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;

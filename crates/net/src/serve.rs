@@ -242,6 +242,7 @@ fn open<P: Process>(
         None => Node::new(config),
     };
     let mut node = node.map_err(NetError::Start)?;
+    crate::keys::equip(&mut node, cluster, me)?;
     if extensions.checks_amnesia {
         node.check_amnesia();
     }

@@ -191,7 +191,7 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
     }
 }
 
-fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetError {
+pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetError {
     let path = path.to_path_buf();
     match error {
         pem::Error::Io(error) => NetError::File { path, error },

@@ -8,6 +8,7 @@
 //! | [`calls`] | the calls of the algorithm's `send`, `ready` and `update` |
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
+//! | [`signed`] | what only an instance with signatures does |
 //! | [`paced`], [`journalled`] | what only a long-lived instance does |
 //!
 //! A node may have tens of thousands of instances. [`Instance`] has the data that most of them need; [`Extra`] is allocated on first use.
@@ -23,6 +24,7 @@ mod receive;
 mod recorded;
 mod recovered;
 mod rounds;
+mod signed;
 
 pub(crate) use journalled::INCONSISTENT;
 pub use life::Status;
@@ -31,6 +33,7 @@ pub(crate) use recovered::{Ended, Remembered};
 use crate::InstanceId;
 use crate::clock::RoundClock;
 use crate::early::Early;
+use crate::evidence::Evidence;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_REQUESTS;
 use crate::output::{Alarm, Output};
@@ -77,6 +80,7 @@ pub(crate) struct Extra<P: Process> {
     wake_at: u64,
     /// The next round after which the recording of a long-lived instance digests the state.
     digest_at: u64,
+    pub(crate) evidence: Option<Box<Evidence>>,
 }
 
 impl<P: Process> Default for Extra<P> {
@@ -96,6 +100,7 @@ impl<P: Process> Default for Extra<P> {
             offered: paced::Requests::default(),
             wake_at: u64::MAX,
             digest_at: 0,
+            evidence: None,
         }
     }
 }
@@ -154,7 +159,7 @@ impl<P: Process> Initial<P> {
 impl<P: Process> Instance<P> {
     /// An instance that has not entered its first round.
     pub(crate) fn new(id: InstanceId, shared: &Shared, Initial { state, ctx, faulty }: Initial<P>) -> Self {
-        Instance {
+        let mut instance = Instance {
             id,
             round: 0,
             lead: 0,
@@ -166,7 +171,11 @@ impl<P: Process> Instance<P> {
             faulty,
             k: 0,
             life: Life::Running(Awaits::Peers),
+        };
+        if faulty > 0 {
+            instance.prepare_signatures(shared);
         }
+        instance
     }
 
     /// Like `new`, but reuses the memory of a finished instance.
@@ -176,6 +185,9 @@ impl<P: Process> Instance<P> {
         (self.state, self.ctx, self.faulty) = (state, ctx, faulty);
         self.clock = RoundClock::new(shared.pace.timeout());
         (self.k, self.life) = (0, Life::Running(Awaits::Peers));
+        if faulty > 0 {
+            self.prepare_signatures(shared);
+        }
     }
 
     /// Releases the instance's buffers when its place is freed.

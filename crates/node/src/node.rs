@@ -10,6 +10,7 @@ use crate::admission::Admission;
 use crate::app::{App, Join};
 use crate::archive::Archive;
 use crate::decision::Decision;
+use crate::evidence::Signing;
 use crate::gather::Gathering;
 use crate::index::Index;
 use crate::injected_bug::{Bug, injected};
@@ -125,7 +126,7 @@ impl<P: Process> Node<P> {
             opening: Opening::new(header),
             gathering: Gathering::new(config.me, config.n),
             admission: None,
-            shared: Shared::new(config, header),
+            shared: Shared::new(config, header).with_signing(Signing::of::<P>()),
             linger_until: u64::MAX,
             now: 0,
         })

@@ -3,6 +3,7 @@
 use crate::InstanceId;
 use crate::clock::Pace;
 use crate::early::Kept;
+use crate::evidence::Signing;
 use crate::journal::Journal;
 use crate::large::Incoming;
 use crate::limits::ROUNDS_TO_SHARE;
@@ -76,6 +77,8 @@ pub(crate) struct Shared {
     /// `None` unless the node is long-lived.
     pub(crate) pacing: Option<Box<Pacing>>,
     pub(crate) journal: Option<Box<Journal>>,
+    /// `None` unless the algorithm has signatures.
+    pub(crate) signing: Option<Box<Signing>>,
 }
 
 impl Shared {
@@ -101,8 +104,13 @@ impl Shared {
             incoming: None,
             pacing: None,
             journal: None,
+            signing: None,
             config,
         }
+    }
+
+    pub(crate) fn with_signing(self, signing: Option<Box<Signing>>) -> Shared {
+        Shared { signing, ..self }
     }
 
     /// Runs code of the algorithm.

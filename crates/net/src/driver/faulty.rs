@@ -56,6 +56,7 @@ pub fn run_faulty<P: Process>(
             None => Node::<P>::new(config),
         }
         .map_err(NetError::Start)?;
+        crate::keys::equip(&mut node, cluster, me)?;
         if cluster.transport != TransportKind::Udp {
             node.allow_large_messages();
         }

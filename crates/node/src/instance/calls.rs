@@ -9,9 +9,9 @@ use crate::shared::{Doing, Shared};
 use crate::wire::SectionKind;
 use heardof_core::process::{PooledVisitor, Process, Progress, Round, Rounds, State};
 use heardof_core::trace::Received;
-use heardof_core::value::{Value, decode_all, digest_bytes};
+use heardof_core::value::{Value, decode_all, digest_bytes, encoded};
 use heardof_core::{Context, Datum, Mailbox, Map, Outbox, Pid, Pool};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 
 /// The context of a process of `P`.
@@ -108,6 +108,42 @@ impl<P: Process> Enter<'_, P> {
         mailbox.deliver(self.ctx.id(), message);
     }
 
+    /// Sends the messages of an instance with signatures, each with its evidence. They are kept if the round may block.
+    #[cold]
+    #[inline(never)]
+    fn send_signed<M: Value>(
+        &mut self,
+        outbox: &Outbox<M>,
+        keeps: bool,
+        mailbox: &mut Mailbox<M>,
+        pool: &mut Pool<M>,
+    ) -> Result<(), TooLarge> {
+        let Extra { evidence: Some(evidence), history, .. } = &mut **self.extra.get_or_insert_default() else { return Ok(()) };
+        let (evidence, round) = (RefCell::new(evidence), self.round);
+        let sealed: Encoded = self.shared.run(Doing::Send, || {
+            outbox.map(|message| {
+                let mut bytes = encoded(message);
+                evidence.borrow_mut().attach(round, &message.to_datum(), &mut bytes);
+                bytes.into()
+            })
+        });
+        if keeps {
+            history.push_back((round, sealed.clone()));
+            history.drain(..history.len().saturating_sub(HISTORY_ROUNDS));
+        }
+        outbox.message_to(self.ctx.id()).into_iter().for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
+        match self.asks {
+            Asks::Muted => return Ok(()),
+            Asks::Nobody => {}
+            _ => self.ask(outbox),
+        }
+        for (to, payload) in self.shared.others().filter_map(|to| Some((to, sealed.message_to(to)?))) {
+            let sent = self.shared.send_queues.send(to, SectionKind::Message, self.id, round, |out| out.extend_from_slice(payload))?;
+            self.shared.counters.lane_full += u64::from(!sent);
+        }
+        Ok(())
+    }
+
     #[cold]
     #[inline(never)]
     fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
@@ -130,10 +166,14 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     #[inline(always)]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
         let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
+        if self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()) {
+            self.send_signed(&outbox, R::may_block(), mailbox, pool)?;
+            return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
+        }
         if R::may_block() {
             let history = &mut self.extra.get_or_insert_default().history;
             let memory = Cell::new(std::mem::take(&mut self.shared.scratch));
-            let encoded = |message: &R::Message| {
+            let kept = |message: &R::Message| {
                 let mut bytes = memory.take();
                 bytes.clear();
                 message.encode(&mut bytes);
@@ -141,7 +181,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 memory.set(bytes);
                 kept
             };
-            history.push_back((self.round, outbox.map(encoded)));
+            history.push_back((self.round, outbox.map(kept)));
             self.shared.scratch = memory.take();
             if history.len() > HISTORY_ROUNDS {
                 history.pop_front();

@@ -3,6 +3,7 @@
 
 use super::calls::{Asks, Enter, Hear, Heard, Leave, Why};
 use super::{Instance, Turn};
+use crate::evidence::Evidence;
 use crate::journal::{ENTERED, Journal, NO_MORE_SENDERS, QUIET, ROUND};
 use crate::shared::{Doing, Shared};
 use heardof_core::process::{PooledVisitor, Process, Round, Rounds};
@@ -17,11 +18,12 @@ struct Write<'a> {
     journal: &'a mut Journal,
     round: u64,
     me: Pid,
+    evidence: Option<&'a mut Evidence>,
 }
 
 impl<P: Process> PooledVisitor<P> for Write<'_> {
     type Output = ();
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, _: &mut Pool<R::Message>) {
+    fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, _: &mut Pool<R::Message>) {
         // The message of the process to itself follows from its state.
         let mut messages = mailbox.iter().filter(|(q, _)| *q != self.me).peekable();
         if messages.peek().is_none() {
@@ -32,6 +34,7 @@ impl<P: Process> PooledVisitor<P> for Write<'_> {
             (q, 0_u32).encode(out);
             let start = out.len();
             message.encode(out);
+            self.evidence.iter_mut().for_each(|evidence| evidence.attach(self.round, &message.to_datum(), out));
             let length = u32::try_from(out.len() - start).expect("a message that was received has less than 4 GiB");
             out[start - size_of::<u32>()..start].copy_from_slice(&length.to_le_bytes());
         }
@@ -53,7 +56,8 @@ impl<P: Process> Instance<P> {
     #[inline(never)]
     pub(super) fn journal_round(&mut self, turn: &mut Turn<'_, P>) {
         if let Some(journal) = &mut turn.shared.journal {
-            let write = Write { journal, round: self.round, me: self.ctx.id() };
+            let evidence = self.extra.as_mut().and_then(|extra| extra.evidence.as_deref_mut());
+            let write = Write { journal, round: self.round, me: self.ctx.id(), evidence };
             P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, write);
         }
     }
@@ -75,11 +79,17 @@ impl<P: Process> Instance<P> {
     /// Between two rounds: writes a checkpoint if one is due.
     #[inline(never)]
     pub(super) fn checkpoint(&mut self, shared: &mut Shared) {
-        if let Some(journal) = shared.journal.as_mut().filter(|journal| journal.is_long()) {
+        if !shared.journal.as_ref().is_some_and(|journal| journal.is_long()) {
+            return;
+        }
+        let mut evidence = vec![];
+        self.remember_signatures(shared, &mut evidence);
+        if let Some(journal) = &mut shared.journal {
             self.ctx.ask(None);
             journal.checkpoint(self.round, |out| {
                 (shared.config.seed, self.round == 0 && self.ctx.drew_coin()).encode(out);
                 self.remember_in(out);
+                out.extend_from_slice(&evidence);
             });
         }
     }
@@ -115,6 +125,8 @@ impl<P: Process> Instance<P> {
 
     fn redo_round(&mut self, turn: &mut Turn<'_, P>, messages: &[(Pid, &[u8])], request: Option<P::Request>) -> Result<(), DecodeError> {
         self.ctx.ask(request);
+        let verified = messages.iter().map(|(from, payload)| Some((*from, self.verified(turn, *from, self.round, payload)?)));
+        let messages = &verified.collect::<Option<Vec<_>>>().ok_or(INCONSISTENT)?;
         let Instance { id, round, state, ctx, extra, boxes, k, .. } = self;
         let k = usize::from(*k);
         let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks: Asks::Muted };

@@ -47,10 +47,12 @@ impl<P: Process> Instance<P> {
 
     /// Handles a message of the current round. Returns false if at most the mailbox changed.
     #[inline(always)]
-    fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, payload: &[u8]) -> bool {
+    fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, mut payload: &[u8]) -> bool {
         let noted = self.extra.is_some() || self.faulty > 0;
         if noted {
             self.note(turn, from, self.round);
+            let Some(message) = self.verified(turn, from, self.round, payload) else { return true };
+            payload = message;
         }
         let (running, k) = (self.life.is_in_round(), usize::from(self.k));
         let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running };
@@ -101,6 +103,7 @@ impl<P: Process> Instance<P> {
             turn.shared.counters.early_dropped += early.insert(from, round, payload, &mut turn.shared.early);
             return;
         }
+        let Some(payload) = (if self.extra.is_some() { self.verified(turn, from, round, payload) } else { Some(payload) }) else { return };
         let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false };
         match P::Rounds::visit_pooled(k as usize, &mut self.boxes, turn.pools, hear) {
             Heard::Asked(_) | Heard::Yes => {}
@@ -113,6 +116,7 @@ impl<P: Process> Instance<P> {
     #[cold]
     #[inline(never)]
     pub(super) fn take_early(&mut self, turn: &mut Turn<'_, P>) {
+        self.collect_signatures();
         let Some(extra) = &mut self.extra else { return };
         for (from, round, payload) in extra.early.take(self.round + P::Rounds::len() as u64, &mut turn.shared.early) {
             if round >= self.round {

@@ -1,9 +1,11 @@
 //! The durable record of an instance, and its recovery after a crash.
 //!
 //! ```text
-//! record   parameters | coin u8 | request | state | messages u8 | message ..    (canonical bytes; the rounds that may block only)
+//! record   parameters | coin u8 | request | state | messages u8 | message .. | evidence    (canonical bytes; the rounds that may block only)
 //! message  round u64 | kind u8 (0 silent, 1 to all, 2 to one, 3 to each) | content
 //! ```
+//!
+//! Only an algorithm with signatures has [evidence](crate::evidence): that of its state.
 //!
 //! The state alone is not enough. A round's messages may depend on the coin and on the application's request, and a restarted process must
 //! send the same messages again, or two peers would receive different ones. Also, a blocked peer may still need the messages of recent
@@ -28,6 +30,8 @@ pub(crate) struct Remembered<P: Process> {
     request: Option<P::Request>,
     state: P,
     history: History,
+    /// That of the state.
+    pub(crate) evidence: Vec<u8>,
 }
 
 /// The messages sent in rounds that may block.
@@ -41,8 +45,10 @@ impl<P: Process> Remembered<P> {
         let state = P::decode(input)?;
         let count = u8::decode(input)?;
         let history = (0..count).map(|_| Ok((u64::decode(input)?, outbox(input)?))).collect::<Result<_, DecodeError>>()?;
-        decode_all::<()>(bytes)?;
-        Ok(Remembered { parameters, coin, request, state, history })
+        if !bytes.is_empty() && !P::sort().has_signatures() {
+            return Err(DecodeError::Trailing { bytes: bytes.len() });
+        }
+        Ok(Remembered { parameters, coin, request, state, history, evidence: bytes.to_vec() })
     }
 }
 
@@ -110,7 +116,7 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
 impl<P: Process> Initial<P> {
     /// An instance recovered into `round`, and its messages of the most recent rounds that may block.
     pub(crate) fn recovered(shared: &mut Shared, round: u64, remembered: Remembered<P>) -> (Self, History) {
-        let Remembered { parameters, coin, request, state, history } = remembered;
+        let Remembered { parameters, coin, request, state, history, .. } = remembered;
         let mut initial = Initial::with(shared, round, parameters, state);
         initial.ctx = initial.ctx.with_coin(coin != injected(Bug::CoinForgotten)).with_request(request);
         (initial, if injected(Bug::DebtsForgotten) { History::new() } else { history })
@@ -132,9 +138,10 @@ impl<P: Process> Initial<P> {
 
 impl<P: Process> Instance<P> {
     /// Encodes the record for [`Remembered::read`], before the current round is entered.
-    pub(super) fn remember(&self) -> Vec<u8> {
+    pub(super) fn remember(&mut self, shared: &mut Shared) -> Vec<u8> {
         let mut out = Vec::with_capacity(128);
         self.remember_in(&mut out);
+        self.remember_signatures(shared, &mut out);
         out
     }
 

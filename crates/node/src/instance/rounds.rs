@@ -160,7 +160,8 @@ impl<P: Process> Instance<P> {
             self.extra.get_or_insert_default().unheard.clone_from(&turn.shared.unheard);
         }
         self.advance_context(turn);
-        turn.shared.emit(self.id, Output::Persist { round: self.round, bytes: self.remember() });
+        let bytes = self.remember(turn.shared);
+        turn.shared.emit(self.id, Output::Persist { round: self.round, bytes });
         if injected(Bug::SyncExpires) {
             self.clock.enter(&turn.shared.config.timing, turn.now, false, 1);
         }

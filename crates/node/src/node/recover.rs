@@ -115,14 +115,17 @@ impl<P: Process> Node<P> {
             Entry::State { round, bytes } => Stored::Round(*round, Remembered::read(bytes).map_err(malformed)?),
             Entry::Over { bytes } => Stored::Retired(Ended::read(bytes).map_err(malformed)?),
         });
+        let mut verified = Ok(());
         self.guarded(self.now, app, |node, app| {
             match todo.take() {
                 None => {}
                 Some(Stored::Retired(_)) if injected(Bug::EndForgotten) => {}
-                Some(Stored::Round(round, remembered)) => {
+                Some(Stored::Round(round, mut remembered)) => {
+                    let evidence = std::mem::take(&mut remembered.evidence);
                     let (initial, history) = Initial::recovered(&mut node.shared, round, remembered);
                     let place = node.place(instance, initial);
                     node.instances.get_mut(place).recover_into(round, history);
+                    verified = node.instances.get_mut(place).recover_signatures(&mut node.shared, &evidence);
                     if node.shared.config.record && node.shared.pacing.is_none() {
                         node.shared.emit(instance, Output::Record(Record::Recovered(round as usize)));
                     }
@@ -137,6 +140,7 @@ impl<P: Process> Node<P> {
             }
             false
         });
+        verified.map_err(|_| malformed(DecodeError::NotCanonical { of: "signature for this cluster's name and keys" }))?;
         self.shared.counters.recovered += 1;
         self.init_panic.take().map_or(Ok(()), |what| Err(RecoverError::Panic { instance, what }))
     }

@@ -2,12 +2,22 @@
 
 use super::Node;
 use crate::clock::Pace;
+use crate::evidence::Keys;
 use crate::wire::Opening;
 use heardof_core::process::Process;
 use heardof_core::trace::Received;
 use heardof_core::value::digest_bytes;
+use std::sync::Arc;
 
 impl<P: Process> Node<P> {
+    /// Sets the keys for an algorithm with signatures. Call it before the first instance starts or is recovered: without keys, an instance
+    /// that admits faulty processes stops with an alarm.
+    pub fn set_keys(&mut self, keys: Arc<dyn Keys>) {
+        if let Some(signing) = &mut self.shared.signing {
+            signing.keys = keys;
+        }
+    }
+
     /// Sends frames under this [cluster name](crate::Config::cluster) from now on, and accepts those with it or with `alias`. To rename a
     /// running cluster, first give every node the new name as its alias.
     pub fn set_cluster(&mut self, name: &str, alias: Option<&str>) {

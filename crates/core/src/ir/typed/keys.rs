@@ -39,10 +39,7 @@ fn has_key(sort: &Sort) -> bool {
 /// What is wrong with the places of the library's types among those of the algorithm.
 fn misplaced(a: &Algorithm, typed: &Typed) -> Option<&'static str> {
     let keys: Vec<_> = a.fields.iter().filter(|field| has_key(&field.sort)).collect();
-    let mut statements = vec![];
-    for sort in a.rounds.iter().map(|round| &round.message).chain([&a.state]) {
-        note_statements(sort, &mut statements);
-    }
+    let statements: Vec<Sort> = a.rounds.iter().map(|round| &round.message).chain([&a.state]).flat_map(Sort::statements).collect();
     if [&a.input, &a.parameters, &a.request].into_iter().any(Sort::has_signatures) {
         Some("inputs, parameters and requests cannot have signatures, because nothing verifies them; pass the statement")
     } else if typed.constructs(&typed.faults, Constructor::ValueFaults) {
@@ -58,14 +55,6 @@ fn misplaced(a: &Algorithm, typed: &Typed) -> Option<&'static str> {
     } else {
         None
     }
-}
-
-fn note_statements(sort: &Sort, statements: &mut Vec<Sort>) {
-    let found = std::cell::RefCell::new(statements);
-    sort.any(&|part| {
-        found.borrow_mut().extend(part.as_signed().or(part.as_certificate()).or(part.as_signing_key()).cloned());
-        false
-    });
 }
 
 /// What is wrong with the node `e` of a user's function.

@@ -1,0 +1,136 @@
+//! The Ed25519 keys of a cluster whose algorithm has signatures. They are in the folder of its certificates:
+//!
+//! ```text
+//!   signers.pem   the public keys in the order of the ids, the same everywhere
+//!   p0.sign       the private key of process 0 (PKCS #8 in PEM)
+//! ```
+
+use crate::load::cpu_time;
+use crate::tls::{certificate_files, unreadable};
+use crate::{Cluster, NetError};
+use heardof_core::process::Process;
+use heardof_core::{Faults, Pid};
+use heardof_node::{Keys, Node, Signature, statement_sort};
+use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{PrivatePkcs8KeyDer, SubjectPublicKeyInfoDer};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+/// The file with the public keys.
+pub(crate) const SIGNERS: &str = "signers.pem";
+
+/// What precedes the 32 bytes of an Ed25519 public key in DER (RFC 8410).
+const PUBLIC_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
+
+/// How often this process has signed, and how often it has verified.
+static SIGNED: AtomicU64 = AtomicU64::new(0);
+static VERIFIED: AtomicU64 = AtomicU64::new(0);
+
+/// The file with the private key of a process.
+pub(crate) fn private_file(cluster: &Cluster, process: Pid) -> PathBuf {
+    certificate_files(cluster, process).1.with_extension("sign")
+}
+
+struct Ed25519Keys {
+    me: Pid,
+    own: Ed25519KeyPair,
+    public: Vec<[u8; 32]>,
+}
+
+impl Keys for Ed25519Keys {
+    fn sign(&self, signer: Pid, text: &[u8]) -> Option<Signature> {
+        if signer != self.me {
+            return None;
+        }
+        SIGNED.fetch_add(1, Relaxed);
+        self.own.sign(text).as_ref().try_into().ok()
+    }
+
+    fn verify(&self, signer: Pid, text: &[u8], signature: &Signature) -> bool {
+        VERIFIED.fetch_add(1, Relaxed);
+        self.public.get(signer.index()).is_some_and(|key| UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok())
+    }
+}
+
+/// Reads the keys of process `me`.
+///
+/// # Errors
+/// If a file is missing or has no such keys, or the files do not belong together.
+pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetError> {
+    let (signers, private) = (cluster.certificates.join(SIGNERS), private_file(cluster, me));
+    let fail = |path: &Path, why: String| NetError::Certificate { path: path.into(), why };
+    let read = |path: &Path| match std::fs::read(path) {
+        Ok(bytes) => Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec()),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            Err(fail(path, "the algorithm has signatures, but this file is missing; `heardof certificates` creates the keys".into()))
+        }
+        Err(error) => Err(NetError::File { path: path.into(), error }),
+    };
+    let key = |found: Result<SubjectPublicKeyInfoDer<'_>, _>| {
+        let der = found.map_err(|error| unreadable(&signers, error, "public keys"))?;
+        let key = der.strip_prefix(&PUBLIC_PREFIX).and_then(|key| <[u8; 32]>::try_from(key).ok());
+        key.ok_or_else(|| fail(&signers, "expected only Ed25519 keys".into()))
+    };
+    let public = SubjectPublicKeyInfoDer::pem_slice_iter(&read(&signers)?).map(key).collect::<Result<Vec<_>, _>>()?;
+    if public.len() != cluster.n() {
+        return Err(fail(&signers, format!("expected {} public keys in PEM, one for each process, found {}", cluster.n(), public.len())));
+    }
+    if let Some(twice) = (0..public.len()).find(|k| public[..*k].contains(&public[*k])) {
+        return Err(fail(&signers, format!("p{twice} has the key of another process, which could then sign for both")));
+    }
+    let der = PrivatePkcs8KeyDer::from_pem_slice(&read(&private)?).map_err(|error| unreadable(&private, error, "a private key"))?;
+    let own = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());
+    let own = own.map_err(|error| fail(&private, format!("expected an Ed25519 key: {error}")))?;
+    if public.get(me.index()).is_none_or(|key| key != own.public_key().as_ref()) {
+        return Err(fail(&private, format!("this is not the key that {SIGNERS} has for {me}")));
+    }
+    Ok(Arc::new(Ed25519Keys { me, own, public }))
+}
+
+/// Gives the node its keys if the algorithm has signatures, unless the cluster's parameters admit no faulty process.
+pub(crate) fn equip<P: Process>(node: &mut Node<P>, cluster: &Cluster, me: Pid) -> Result<(), NetError> {
+    let is_benign =
+        || cluster.parameters().is_ok_and(|given| matches!(P::faults(&given), Faults::Benign | Faults::Byzantine { at_most: 0 }));
+    if statement_sort::<P>().is_some() && !is_benign() {
+        node.set_keys(signing_keys(cluster, me)?);
+    }
+    Ok(())
+}
+
+/// For benchmarks: the signatures that this process has made and verified so far.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct SigningCost {
+    /// How many it has made.
+    pub signed: u64,
+    /// How many it has verified.
+    pub verified: u64,
+    /// The CPU time of that many operations alone, if the system tells.
+    pub cpu: Option<Duration>,
+}
+
+impl SigningCost {
+    /// Counts the operations so far, and times a sample of each kind with the keys of `me`. `None` if there were none.
+    ///
+    /// # Errors
+    /// Those of [`signing_keys`].
+    pub fn measure(cluster: &Cluster, me: Pid) -> Result<Option<SigningCost>, NetError> {
+        const SAMPLE: u32 = 2_000;
+        let (signed, verified) = (SIGNED.load(Relaxed), VERIFIED.load(Relaxed));
+        if signed + verified == 0 {
+            return Ok(None);
+        }
+        let (keys, text) = (signing_keys(cluster, me)?, |k: u32| k.to_le_bytes().repeat(20));
+        let start = cpu_time();
+        let signatures: Vec<_> = (0..SAMPLE).filter_map(|k| Some((k, keys.sign(me, &text(k))?))).collect();
+        let middle = cpu_time();
+        assert!(signatures.iter().all(|(k, signature)| keys.verify(me, &text(*k), signature)), "the keys belong together");
+        let scaled = |from: Duration, to: Duration, count: u64| to.saturating_sub(from).mul_f64(count as f64 / f64::from(SAMPLE));
+        let cpu =
+            start.zip(middle).zip(cpu_time()).map(|((start, middle), end)| scaled(start, middle, signed) + scaled(middle, end, verified));
+        Ok(Some(SigningCost { signed, verified, cpu }))
+    }
+}
