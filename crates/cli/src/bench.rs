@@ -16,6 +16,7 @@ use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
 use heardof_core::Pid;
 use heardof_core::ir::lifetime::Lifetime;
+use heardof_net::cluster::AUTHENTIC_LINKS;
 use heardof_net::{Cluster, Load, Measured, Recovery, ServeOptions, SigningCost};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -223,6 +224,8 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
 
 fn cluster_file(benched: &Setup<'_>, args: &args::Bench, addresses: &[SocketAddr]) -> String {
     let mut out = format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
+    // All processes are this command's own.
+    let _ = writeln!(out, "assume = [\"{AUTHENTIC_LINKS}\"]");
     if args.storage.is_some() {
         let _ = writeln!(out, "recovery = \"{}\"", Recovery::Disk);
     }
@@ -240,11 +243,15 @@ impl Row {
     /// Decisions a second, of the slowest process.
     fn rate(&self) -> f64 {
         let rates = self.processes.iter().filter_map(|p| Some(p["decided"].as_f64()? / p["seconds"].as_f64()?.max(1e-9)));
-        rates.fold(f64::INFINITY, f64::min)
+        rates.reduce(f64::min).unwrap_or(0.0)
     }
     /// Microseconds of CPU an instance takes at all processes together.
     fn cpu(&self) -> Option<f64> {
-        self.processes.iter().map(|p| Some(p["cpu_seconds"].as_f64()? * 1e6 / p["decided"].as_f64()?.max(1.0))).sum()
+        self.processes
+            .iter()
+            .map(|p| Some(p["cpu_seconds"].as_f64()? * 1e6 / p["decided"].as_f64()?.max(1.0)))
+            .sum::<Option<f64>>()
+            .filter(|_| !self.processes.is_empty())
     }
     /// The share of signatures in that, if there are any.
     fn signing(&self) -> Option<String> {

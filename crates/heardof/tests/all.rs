@@ -19,6 +19,9 @@ mod names;
 #[path = "pass/one_third_rule.rs"]
 mod one_third_rule;
 mod ordinary_rust;
+mod signatures;
+#[path = "pass/signed.rs"]
+mod signed;
 #[path = "pass/surface.rs"]
 mod surface;
 #[path = "pass/thresholds.rs"]

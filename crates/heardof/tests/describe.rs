@@ -70,6 +70,7 @@ fn what_is_read_is_what_is_compiled() {
         ("k_set", vec![described::<k_set::KSet<u64>>()]),
         ("thresholds", vec![described::<thresholds::Ate<u64>>(), described::<thresholds::Ute<u64>>()]),
         ("lattice", vec![described::<lattice::LatticeAgreement<Set<u64>>>()]),
+        ("signed", vec![described::<crate::signed::SignedEcho<u64>>()]),
         ("surface", vec![described::<Surface<u64>>()]),
     ];
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/pass");

@@ -134,3 +134,49 @@ impl SigningCost {
         Ok(Some(SigningCost { signed, verified, cpu }))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{TransportKind, make_certificates};
+    use std::fs;
+
+    fn cluster(name: &str) -> Cluster {
+        let mut cluster = Cluster::local(name, TransportKind::Tls, vec![([127, 0, 0, 1], 1).into(); 2]);
+        cluster.certificates = crate::disk::tests::folder(name);
+        make_certificates(&cluster).expect("the folder is new");
+        cluster
+    }
+
+    #[test]
+    fn a_key_signs_for_its_process_alone() {
+        let (cluster, [p, q]) = (cluster("signs"), [0, 1].map(Pid::new));
+        let [own, other] = [p, q].map(|me| signing_keys(&cluster, me).expect("they were made"));
+        let signature = own.sign(p, b"text").expect("it has that key");
+        assert!(other.verify(p, b"text", &signature) && own.sign(q, b"text").is_none());
+        assert!(!other.verify(p, b"test", &signature) && !other.verify(q, b"text", &signature));
+        fs::remove_dir_all(&cluster.certificates).expect("removed");
+    }
+
+    #[test]
+    fn files_that_do_not_fit_are_named_and_old_folders_get_keys() {
+        let (cluster, [p, q]) = (cluster("unfit"), [0, 1].map(Pid::new));
+        let signers = cluster.certificates.join(SIGNERS);
+        let public = fs::read_to_string(&signers).expect("it was made");
+        let first = &public[..public.len() / 2];
+        let error = || signing_keys(&cluster, p).err().map(|error| error.to_string()).unwrap_or_default();
+        for (text, words) in [(first.to_string(), "expected 2 public keys"), (first.repeat(2), "p1 has the key of another")] {
+            fs::write(&signers, text).expect("written");
+            assert!(error().contains(words), "{}", error());
+        }
+        fs::write(&signers, format!("\u{feff}{}", public.replace('\n', "\r\n"))).expect("written");
+        assert_eq!(error(), "");
+        fs::rename(private_file(&cluster, q), private_file(&cluster, p)).expect("renamed");
+        assert!(error().contains("not the key that signers.pem has for p0"), "{}", error());
+        [signers, private_file(&cluster, p)].iter().for_each(|file| fs::remove_file(file).expect("removed"));
+        assert!(error().contains("`heardof certificates` creates"), "{}", error());
+        make_certificates(&cluster).expect("it adds the signing keys");
+        assert_eq!(error(), "");
+        fs::remove_dir_all(&cluster.certificates).expect("removed");
+    }
+}

@@ -15,5 +15,6 @@ mod mutate;
 mod record;
 mod recovery;
 mod rounds;
+mod signatures;
 mod support;
 mod together;

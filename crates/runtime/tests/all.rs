@@ -1,5 +1,6 @@
 //! Runtimes on loopback.
 
+mod byzantine;
 mod instances;
 mod log;
 mod requests;

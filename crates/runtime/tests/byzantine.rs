@@ -1,0 +1,70 @@
+//! Algorithms with signatures, over TLS, beside a member that equivocates and forges.
+
+use crate::support::{Site, all, assert_says};
+use heardof::core::describe::{Described, describe};
+use heardof::core::value::digest_bytes;
+use heardof::prelude::*;
+use heardof_algorithms::{Hotstuff, Tendermint};
+use heardof_net::{FaultyOptions, Options, make_certificates, run_faulty};
+use heardof_node::faulty::{Behaviour, Lie};
+use heardof_runtime::TransportKind;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+const INSTANCES: u64 = 8;
+
+/// Ends the faulty member, also if the test fails.
+struct Stop<'a>(&'a AtomicBool);
+
+impl Drop for Stop<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Relaxed);
+    }
+}
+
+fn site(name: &str) -> Site {
+    let mut site = Site::new(name, 4);
+    site.cluster = site.cluster.clone().with_parameter("f", "1");
+    site.cluster.transport = TransportKind::Tls;
+    make_certificates(&site.cluster).unwrap();
+    site
+}
+
+/// The faulty member is p0, the first coordinator.
+fn agree_beside_a_faulty_member<P: Described<Input = u64>>(name: &str, decision: fn(&P) -> Option<u64>) {
+    let site = site(name);
+    let fingerprint = digest_bytes(format!("{:016x} runtime 1 instances", describe::<P>().unwrap().fingerprint()).as_bytes());
+    let mut options = FaultyOptions::new(Options::new(fingerprint), Behaviour::new(&[Lie::Twins, Lie::Forge], 1));
+    options.checks_amnesia = true;
+    let (stopped, cluster) = (AtomicBool::new(false), &site.cluster);
+    let lies = std::thread::scope(|scope| {
+        let stop = Stop(&stopped);
+        let inputs = |_, twin: usize| Some(100 + twin as u64);
+        let (options, stopped) = (&options, &stopped);
+        let faulty = scope.spawn(move || run_faulty::<P>(cluster, Pid::new(0), options, &inputs, &|| stopped.load(Relaxed)));
+        let correct = all((1..4).map(|id| site.in_memory::<P>(id).start_instances(move |_| Some(id as u64))).collect());
+        for instance in 0..INSTANCES {
+            let states = all(correct.iter().zip(1..).map(|(process, input)| process.propose(instance, input)).collect());
+            assert!(states.iter().all(|state| decision(state).is_some() && decision(state) == decision(&states[0])), "{states:?}");
+        }
+        drop(stop);
+        faulty.join().unwrap().unwrap()
+    });
+    assert!(lies[&Lie::Twins] > 0, "{lies:?}");
+}
+
+#[test]
+fn hotstuff_agrees_beside_a_faulty_member() {
+    agree_beside_a_faulty_member::<Hotstuff<u64>>("hotstuff", |state| state.decision);
+}
+
+#[test]
+fn tendermint_agrees_beside_a_faulty_member() {
+    agree_beside_a_faulty_member::<Tendermint<u64>>("tendermint", |state| state.decision);
+}
+
+#[test]
+fn a_process_without_its_signing_key_does_not_start() {
+    let site = site("keyless");
+    std::fs::remove_file(site.cluster.certificates.join("p1.sign")).unwrap();
+    assert_says(site.in_memory::<Hotstuff<u64>>(1).start_instances(|_| None), "p1.sign");
+}
