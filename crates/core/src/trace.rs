@@ -37,7 +37,7 @@ mod round;
 
 pub use choices::recorded_update;
 pub use claims::Budget;
-pub use received::{Forgeries, Received};
+pub use received::{Forgeries, Received, inadmissible};
 pub use replay::{Replayer, replay, replay_on};
 pub use report::{Claim, Findings, Mismatch, Outcome, Outside, Predicate, Replay, ReplayError, What};
 

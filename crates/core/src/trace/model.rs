@@ -155,7 +155,7 @@ impl<P: Process> Model for InPlace<P> {
         caught(|| self.system[p].halted())
     }
     fn state(&self, p: Pid) -> Datum {
-        self.system[p].to_datum()
+        self.system.states()[p.index()].to_datum()
     }
     fn output(&self, p: Pid, field: &str) -> Option<Datum> {
         self.system[p].heardof_output(field, 0)

@@ -6,7 +6,8 @@
 //! ```
 
 use super::{HEADER_LINES, Trace, TraceError, pid, sealed, unsealed};
-use crate::{Pid, Set};
+use crate::signatures::{Claim, Knowledge};
+use crate::{Datum, Pid, Set, Sort};
 use std::collections::BTreeMap;
 
 /// A message that a process has received from another.
@@ -90,4 +91,18 @@ impl Forgeries {
     pub fn get(&self, round: usize, to: Pid, from: Pid) -> Option<&str> {
         self.messages.get(&(round, to, from)).map(String::as_str)
     }
+}
+
+/// For tools: what the model expects instead, if no faulty one of `n` processes can send `message`. `knowledge` is that before the round,
+/// and is needed only if the sort has signatures.
+pub fn inadmissible(message: &Datum, sort: &Sort, n: usize, knowledge: &Knowledge<'_>) -> Option<String> {
+    let mut is_outside = false;
+    message.occurrences(sort, &Sort::Pid, &mut |id| is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n));
+    if is_outside {
+        return Some(format!("a message with process ids below {n}"));
+    }
+    Claim::all_in(message).into_iter().find(|claim| !knowledge.supports(*claim)).map(|claim| match claim {
+        Claim::Signed(signer, statement) => format!("nothing, because {signer} has not signed {statement}"),
+        Claim::Certified(statement) => format!("nothing, because no quorum has signed {statement}"),
+    })
 }

@@ -21,12 +21,13 @@ use super::claims::{Budget, Claims};
 use super::model::{InPlace, Model, Start, Untyped};
 use super::report::{Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What};
 use super::round::Recorded;
-use super::{Forgeries, NO_DIGEST, RoundRecord, Trace};
+use super::{Forgeries, NO_DIGEST, RoundRecord, Trace, inadmissible};
 use crate::datum::Datum;
 use crate::heard_of::HeardOfData;
 use crate::ir::{Speaks, SpecKind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
 use crate::process::Faults;
+use crate::signatures::Knowledge;
 use crate::spec::Specified;
 use crate::system::SystemData;
 use crate::{Phase, Pid, Set};
@@ -320,12 +321,15 @@ impl<'a> Run<'a> {
 
     /// Reports the forged messages that no execution of the model has.
     fn check_forged(&mut self, k: usize, round: usize, recorded: &Recorded<'_>) {
-        let (sort, n) = (&self.machine.algorithm().rounds[k].message, self.traces.len());
+        let (algorithm, n, byzantine) = (self.machine.algorithm(), self.traces.len(), self.found.last.byzantine.clone());
+        let sort = &algorithm.rounds[k].message;
+        let needs_states = !recorded.forged.is_empty() && sort.has_signatures();
+        let states: Vec<Datum> = Pid::all(n).filter(|_| needs_states).map(|p| self.model.state(p)).collect();
+        let f = if let Faults::Byzantine { at_most } = self.faults { at_most } else { 0 };
+        let knowledge = Knowledge::new(&algorithm.state, &states, &byzantine, f);
         for ((q, p), message) in &recorded.forged {
-            let mut is_outside = false;
-            message.occurrences(sort, &crate::Sort::Pid, &mut |id| is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n));
-            if is_outside {
-                self.differ(*p, round, What::Message(*q), format!("a message with process ids below {n}"), message.to_string());
+            if let Some(expected) = inadmissible(message, sort, n, &knowledge) {
+                self.differ(*p, round, What::Message(*q), expected, message.to_string());
             }
         }
     }

@@ -2,7 +2,10 @@
 //!
 //! Example: a faulty process may send any value of the message type, but in a cluster of four no value has the process id 200.
 
-use heardof_core::process::Process;
+use heardof_core::process::{Faults, Process};
+use heardof_core::signatures::Knowledge;
+use heardof_core::trace::inadmissible;
+use heardof_core::value::decode_all;
 use heardof_core::{Datum, Pid, Set, Sort, System, Value};
 use std::collections::BTreeMap;
 
@@ -23,15 +26,18 @@ impl Forged {
     pub(super) fn get(&self, round: usize, to: Pid, from: Pid) -> Option<&[u8]> {
         self.messages.get(&(round, to, from)).map(Vec::as_slice)
     }
-}
 
-/// What the model expects instead, if no faulty process can send this message in this state.
-pub(super) fn inadmissible<P: Process, M: Value>(system: &System<P>, message: &M) -> Option<String> {
-    let (sort, n) = (M::sort(), system.n());
-    if !sort.any(&|sort| *sort == Sort::Pid) {
-        return None;
+    /// The first message of the next round that no faulty process can send: its receiver, its sender, and what the model expects instead.
+    pub(super) fn inadmissible<P: Process, M: Value>(&self, system: &System<P>) -> Option<(Pid, Pid, String)> {
+        let (first, round) = (Pid::new(0), system.round());
+        let mut messages = self.messages.range((round, first, first)..(round + 1, first, first)).peekable();
+        let sort = messages.peek().map(|_| M::sort()).filter(|sort| sort.any(&|sort| *sort == Sort::Pid) || sort.has_signatures())?;
+        let states: Vec<Datum> = system.states().iter().filter(|_| sort.has_signatures()).map(P::to_datum).collect();
+        let f = if let Faults::Byzantine { at_most } = P::faults(system.parameters()) { at_most } else { 0 };
+        let knowledge = Knowledge::new(&P::sort(), &states, &self.faulty, f);
+        messages.find_map(|((_, to, from), bytes)| {
+            let message = decode_all::<M>(bytes).expect("only decoded messages are kept").to_datum();
+            Some((*to, *from, inadmissible(&message, &sort, system.n(), &knowledge)?))
+        })
     }
-    let mut is_outside = false;
-    message.to_datum().occurrences(&sort, &Sort::Pid, &mut |id| is_outside |= matches!(id, Datum::Pid(p) if p.index() >= n));
-    is_outside.then(|| format!("a message with process ids below {n}"))
 }

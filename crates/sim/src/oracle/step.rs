@@ -4,7 +4,7 @@
 
 use super::Recording;
 use super::choices::recorded_seed;
-use super::forged::{Forged, inadmissible};
+use super::forged::Forged;
 use crate::coverage::Coverage;
 use heardof_core::mailbox::Tape;
 use heardof_core::process::{Process, Progress, Round, RoundVisitor, Rounds, State};
@@ -60,18 +60,14 @@ impl<P: Process> Step<'_, P> {
         Mismatch { process, round: self.round, what, expected, found: format!("{found:016x}") }
     }
 
-    /// The outbox of each correct process that some process heard. Forged messages are judged here, in the states before the round.
+    /// The outbox of each correct process that some process heard.
     fn sent<R: Round<P>>(&mut self) -> Result<Vec<Option<Sent<R::Message>>>, Mismatch> {
         let (recordings, round) = (self.recordings, self.round);
         let mut sent: Vec<Option<Sent<R::Message>>> = recordings.iter().map(|_| None).collect();
         let records = Pid::all(recordings.len()).zip(recordings).filter_map(|(p, recording)| Some((p, recording.rounds.get(round)?)));
         for (p, (q, found)) in records.flat_map(|(p, record)| record.heard.iter().map(move |heard| (p, heard))) {
-            if let Some(bytes) = self.forged.get(round, p, *q) {
-                let message: R::Message = decode_all(bytes).expect("only decoded messages are kept");
-                match inadmissible(self.system, &message) {
-                    Some(expected) => return Err(self.mismatch(p, What::Message(*q), expected, *found)),
-                    None => continue,
-                }
+            if self.forged.get(round, p, *q).is_some() {
+                continue;
             }
             if self.forged.faulty.contains(q) {
                 return Err(self.mismatch(p, What::Message(*q), format!("a message that the faulty {q} sent in this round"), *found));
@@ -99,6 +95,9 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
     type Output = Result<Coverage, Mismatch>;
 
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>) -> Self::Output {
+        if let Some((process, from, expected)) = self.forged.inadmissible::<P, R::Message>(self.system) {
+            return Err(Mismatch { process, round: self.round, what: What::Message(from), expected, found: "a forged message".into() });
+        }
         let (sent, mut covered) = (self.sent::<R>()?, Coverage::default());
         for (p, recording) in Pid::all(self.recordings.len()).zip(self.recordings) {
             let Some(record) = recording.rounds.get(self.round) else { continue };
