@@ -15,19 +15,23 @@ mod forger;
 mod liar;
 mod lie;
 mod outgoing;
+mod signatures;
 mod values;
 
 pub use forger::{Forger, Route};
 pub use lie::{Behaviour, Lie};
 
+use crate::evidence::{Keys, statement_sort};
 use crate::wire::{self, SectionKind};
 use crate::{App, Config, Counters, Engine, Hosted, InstanceId, Join, Node, Output};
 use heardof_core::Pid;
-use heardof_core::process::Process;
+use heardof_core::process::{Faults, Process};
 use liar::Liar;
+use signatures::Signatures;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
+use std::sync::Arc;
 
 /// The input of twin 0 or 1 in an instance. `None`: the member does not take part in it.
 pub type Inputs<'a, P> = Rc<dyn Fn(InstanceId, usize) -> Option<<P as Process>::Input> + 'a>;
@@ -64,8 +68,16 @@ impl<'a> FaultyMember<'a> {
             Ok(Box::new(Hosted { node, app }))
         };
         let twins = (0..=usize::from(behaviour.lies.contains(&Lie::Twins))).map(twin).collect::<Result<_, _>>()?;
-        let forger = Forger::new::<P>(config.n, behaviour.seed);
+        let mut forger = Forger::new::<P>(config.n, behaviour.seed);
+        let f = if let Faults::Byzantine { at_most } = P::faults(parameters) { at_most } else { 0 };
+        let statement = statement_sort::<P>().filter(|_| behaviour.lies.contains(&Lie::Forge));
+        forger.signatures = statement.map(|statement| Signatures::new(config, f, statement));
         Ok(FaultyMember { twins, liar: Liar::new(config, behaviour.clone(), forger), frame: vec![] })
+    }
+
+    /// Gives it the keys that it signs forgeries with. They may include those of its accomplices. The twins get their keys from `start`.
+    pub fn set_keys(&mut self, keys: Arc<dyn Keys>) {
+        self.liar.forger.signatures.iter_mut().for_each(|signatures| signatures.keys = Some(keys.clone()));
     }
 
     /// Starts an instance, unless the member has joined it already.

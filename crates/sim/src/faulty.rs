@@ -2,11 +2,13 @@
 //!
 //! Example: its first twin has the member's own input, and the second one the first input of another process that differs.
 
-use crate::machine::Member;
+use crate::keys;
+use crate::machine::{Member, node};
 use heardof_core::process::Process;
 use heardof_node::faulty::{Behaviour, FaultyMember, Inputs, Lie};
 use heardof_node::storage::Entry;
-use heardof_node::{Config, InstanceId, Node, RecoverError, StartError};
+use heardof_node::{Config, InstanceId, LongLived, RecoverError};
+use std::convert::Infallible;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -16,7 +18,7 @@ pub fn member<'a, P: Process>(
     behaviour: &Behaviour,
     parameters: &P::Parameters,
     inputs: &'a [Vec<P::Input>],
-    start: &dyn Fn(Config) -> Result<Node<P>, StartError>,
+    long_lived: Option<LongLived>,
 ) -> FaultyMember<'a> {
     let me = config.me.index();
     let inputs: Inputs<'a, P> = Rc::new(move |instance, twin| {
@@ -24,7 +26,9 @@ pub fn member<'a, P: Process>(
         Some(all.iter().find(|input| twin > 0 && **input != all[me]).unwrap_or(&all[me]).clone())
     });
     let config = Config { max_finished: 1 << 20, ..config.clone() };
-    FaultyMember::new(&config, behaviour, parameters, inputs, start).expect("a plan has processes and a time-out")
+    let Ok(mut member) = FaultyMember::new(&config, behaviour, parameters, inputs, &|config| Ok::<_, Infallible>(node::<P>(config, long_lived)));
+    member.set_keys(keys::of(behaviour.accomplices.clone()));
+    member
 }
 
 impl Member for FaultyMember<'_> {

@@ -8,6 +8,7 @@
 //! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
 //! * `adversary`, `faulty`: faulty members and altered messages;
+//! * `keys`: signatures;
 //! * `choices`: the inputs, parameters and faulty members that a run is drawn with;
 //! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart keeps what was reported;
 //! * `requests`: what applications ask of the algorithm;
@@ -36,6 +37,7 @@ mod faulty;
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
+mod keys;
 mod liveness;
 mod machine;
 mod network;

@@ -4,6 +4,7 @@ use crate::clock::Clock;
 use crate::disk::{Disk, Found, Written};
 use crate::durability::Durability;
 use crate::faults::Fired;
+use crate::keys;
 use crate::oracle::Recording;
 use crate::plan::Plan;
 use crate::requests::Requests;
@@ -13,7 +14,7 @@ use heardof_core::trace::Record;
 use heardof_core::{Pid, Set};
 use heardof_node::faulty::Lie;
 use heardof_node::storage::Entry;
-use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, Node, Output, RecoverError, Status, Steady, Timing};
+use heardof_node::{Alarm, App, Config, Engine, Hosted, InstanceId, Join, LongLived, Node, Output, RecoverError, Status, Steady, Timing};
 use std::ops::Range;
 
 /// The fingerprint that all nodes of a run have.
@@ -67,7 +68,7 @@ pub struct Inputs<'a, P: Process> {
 
 /// Process `k` of a run, which draws its requests from `pool`.
 pub fn member<'a, P: Process>(plan: &Plan, task: &'a Task<P>, passes_on: bool, pool: &'a [P::Request], k: usize) -> Box<dyn Member + 'a> {
-    let node = Node::new(Config { passes_on, ..config(plan, k, 0) }).expect("a plan has processes and a time-out");
+    let node = node(Config { passes_on, ..config(plan, k, 0) }, None);
     let (open, requests) = (plan.slots as usize, Requests::new(plan, k, pool, plan.burst * plan.slots));
     Box::new(Hosted { node, app: Inputs { me: k, task, passes_on, decided: vec![false; open], open, halted: Set::new(), requests } })
 }
@@ -110,7 +111,7 @@ impl<P: Process> Member for Hosted<P, Inputs<'_, P>> {
         self.node.recover(instance, entry, &mut self.app)
     }
     fn forget(&mut self, config: Config) {
-        self.node = Node::new(Config { passes_on: self.app.passes_on, ..config }).expect("as before");
+        self.node = node(Config { passes_on: self.app.passes_on, ..config }, None);
         self.app.decided.fill(false);
         self.app.halted = Set::new();
         self.app.open = self.app.decided.len();
@@ -346,6 +347,18 @@ impl<'a> Machine<'a> {
         self.recovered = self.member.durable_state();
         if forgot { Back::Forgetful } else { Back::Here }
     }
+}
+
+/// A node with the key of its process.
+pub fn node<P: Process>(config: Config, long_lived: Option<LongLived>) -> Node<P> {
+    let keys = keys::of(Set::of([config.me]));
+    let node = match long_lived {
+        Some(settings) => Node::long_lived(config, settings),
+        None => Node::new(config),
+    };
+    let mut node = node.expect("a plan has processes and a time-out");
+    node.set_keys(keys);
+    node
 }
 
 /// The settings of the node of process `k`, after so many crashes.

@@ -25,7 +25,7 @@ use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
 use heardof_core::{Pid, Process};
 use heardof_node::faulty::Lie;
-use heardof_node::{Alarm, Config, InstanceId, LongLived, Node};
+use heardof_node::{Alarm, Config, InstanceId, LongLived};
 use schedule::starts;
 
 /// How long the survivors have to decide once everything is healed: so many round time-outs. A time-out that has grown takes long to go
@@ -184,7 +184,7 @@ fn run_members<P: Specified>(plan: &Plan, task: &Task<P>, setup: &Setup<'_, P>, 
         false => member(plan, task, setup.passes_on, setup.requests, k),
         true => {
             let config = Config { passes_on: setup.passes_on, ..config(plan, k, 0) };
-            Box::new(faulty::member(&config, &liars.behaviour(plan.seed), &task.parameters, &task.inputs, &Node::<P>::new))
+            Box::new(faulty::member::<P>(&config, &liars.behaviour(plan.seed), &task.parameters, &task.inputs, None))
         }
     };
     let world = World::new(plan, (0..plan.n).map(member).collect(), Adversary::new::<P>(liars, plan.n, plan.seed));

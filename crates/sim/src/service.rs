@@ -5,13 +5,13 @@
 use crate::adversary::Liars;
 use crate::chance::Chance;
 use crate::faulty;
-use crate::machine::{Member, config};
+use crate::machine::{Member, config, node};
 use crate::plan::Plan;
 use crate::requests::Requests;
 use heardof_core::value::digest;
 use heardof_core::{Pid, Process};
 use heardof_node::storage::Entry;
-use heardof_node::{App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Node, Offer, RecoverError, Status};
+use heardof_node::{App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Offer, RecoverError, Status};
 use std::ops::Range;
 
 /// The only instance of a long-lived algorithm.
@@ -41,12 +41,12 @@ pub fn members<'a, P: Process>(
     let attempt = *chance.of_these(&[Attempt::First, Attempt::Retry]);
     let member = |(k, input)| -> Box<dyn Member + 'a> {
         if liars.members.contains(&Pid::new(k)) {
-            let (inputs, start) = (std::slice::from_ref(inputs), |config| Node::<P>::long_lived(config, settings));
-            let mut member = faulty::member(&config(plan, k, 0), &liars.behaviour(plan.seed), parameters, inputs, &start);
+            let inputs = std::slice::from_ref(inputs);
+            let mut member = faulty::member::<P>(&config(plan, k, 0), &liars.behaviour(plan.seed), parameters, inputs, Some(settings));
             member.propose(0, INSTANCE);
             return Box::new(member);
         }
-        let node = Node::<P>::long_lived(config(plan, k, 0), settings).expect("a plan has processes and a time-out");
+        let node = node::<P>(config(plan, k, 0), Some(settings));
         Box::new(Hosted { node, app: Service { input, parameters, settings, attempt, requests: Requests::new(plan, k, pool, plan.burst) } })
     };
     inputs.iter().enumerate().map(member).collect()
@@ -85,7 +85,7 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         self.node.recover(key, entry, &mut self.app)
     }
     fn forget(&mut self, config: Config) {
-        self.node = Node::long_lived(config, self.app.settings).expect("the same settings were accepted at the start");
+        self.node = node(config, Some(self.app.settings));
     }
     fn durable_state(&self) -> Option<u64> {
         let shows = self.open() > 0 && self.node.is_durable();

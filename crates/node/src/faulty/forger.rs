@@ -4,6 +4,7 @@
 //! Example: in one phase, half of the receivers get every message with the value 0 in place of the genuine one, and the others with 2.
 
 use super::dice::{Dice, Topic};
+use super::signatures::Signatures;
 use super::values::{extreme, inflated, replaced, scalar};
 use crate::InstanceId;
 use crate::limits::{MAX_FRAME, MAX_MESSAGE};
@@ -59,6 +60,9 @@ enum Style {
     Malformed,
 }
 
+/// Returns a part of a message if it is to stay as it is.
+type Kept<'a> = &'a dyn Fn(&Datum, &Sort) -> Option<Datum>;
+
 /// Forges payloads for one algorithm.
 #[derive(Debug)]
 pub struct Forger {
@@ -69,6 +73,8 @@ pub struct Forger {
     state: Sort,
     /// By round of the phase: recent genuine payloads, with their instances.
     templates: Vec<VecDeque<(InstanceId, Vec<u8>)>>,
+    /// `None` if the algorithm has none.
+    pub(super) signatures: Option<Signatures>,
     decode: fn(usize, &[u8]) -> Option<(Datum, usize)>,
     encode: fn(usize, &Datum) -> Option<Vec<u8>>,
     encode_decision: fn(&Datum) -> Option<Vec<u8>>,
@@ -83,6 +89,7 @@ impl Forger {
             sorts: P::Rounds::messages(),
             state: P::sort(),
             templates: vec![VecDeque::new(); P::Rounds::len()],
+            signatures: None,
             decode: |k, payload| P::Rounds::visit(k, &mut Default::default(), Decode(payload)),
             encode: |k, message| P::Rounds::visit(k, &mut Default::default(), Encode(message)),
             encode_decision: |state| Some([vec![1], encoded(&P::from_datum(state)?)].concat()),
@@ -101,6 +108,14 @@ impl Forger {
         if !templates.iter().any(|(of, known)| *of == instance && known == payload) {
             templates.truncate(TEMPLATES - 1);
             templates.push_front((instance, payload.to_vec()));
+            self.collect_signatures(instance, round, payload);
+        }
+    }
+
+    fn collect_signatures(&mut self, instance: InstanceId, round: u64, payload: &[u8]) {
+        let decoded = self.signatures.as_ref().and_then(|_| self.decode(round, payload));
+        if let (Some(signatures), Some((message, length))) = (&mut self.signatures, decoded) {
+            signatures.collect(instance, round, &message, &payload[length..]);
         }
     }
 
@@ -116,13 +131,17 @@ impl Forger {
         if let Some(payload) = self.template(k, None, &mut dice).filter(|_| style == Style::Replay) {
             return Some(payload.to_vec());
         }
-        let message = self.plausible(route, genuine, &mut dice)?;
+        genuine.into_iter().for_each(|payload| self.collect_signatures(instance, round, payload));
+        // A changed certificate is nearly always invalid, and with it the message.
+        let keeps_certificates = self.signatures.is_some() && !dice.one_in(4);
+        let kept = |part: &Datum, sort: &Sort| (keeps_certificates && sort.as_certificate().is_some()).then(|| part.clone());
+        let message = self.plausible(route, genuine, &kept, &mut dice)?;
         if let Some(huge) = self.huge(route, &message) {
             return Some(huge);
         }
         let sort = &self.sorts[k];
         let message = match style {
-            Style::Consistent => self.consistent(route, &message),
+            Style::Consistent => self.consistent(route, &message, &kept),
             Style::Random => {
                 replaced(&message, sort, &mut |_, sort| dice.one_in(3).then(|| sort.draw(n, &mut |bound| dice.below(bound)))?)
             }
@@ -130,6 +149,7 @@ impl Forger {
             Style::Replay | Style::Malformed => message,
         };
         let mut payload = (self.encode)(k, &message)?;
+        self.signatures.iter_mut().for_each(|signatures| signatures.attach(instance, round, &message, &mut payload));
         if style == Style::Malformed && (dice.one_in(2) || payload.pop().is_none()) {
             payload.push(0);
         }
@@ -169,7 +189,7 @@ impl Forger {
     }
 
     /// The genuine message, or another one that is adapted to its sender and phase, or a random one.
-    fn plausible(&self, route: Route, genuine: Option<&[u8]>, dice: &mut Dice) -> Option<Datum> {
+    fn plausible(&self, route: Route, genuine: Option<&[u8]>, kept: Kept<'_>, dice: &mut Dice) -> Option<Datum> {
         if let Some((message, _)) = genuine.and_then(|payload| self.decode(route.round, payload)) {
             return Some(message);
         }
@@ -177,20 +197,20 @@ impl Forger {
         let template = self.genuine(route.instance, route.round, dice).and_then(|payload| self.decode(route.round, payload));
         let message = template.map(|(message, _)| message).or_else(|| sort.draw(self.n, &mut |bound| dice.below(bound)))?;
         let phase = Phase::new((route.round / self.rounds_per_phase()) as usize);
-        Some(replaced(&message, sort, &mut |_, sort| match sort {
+        Some(replaced(&message, sort, &mut |part, sort| match sort {
             Sort::Pid => (!dice.one_in(4)).then_some(Datum::Pid(route.from)),
             Sort::Phase => (!dice.one_in(4)).then_some(Datum::Phase(phase)),
-            _ => None,
+            _ => kept(part, sort),
         }))
     }
 
-    fn consistent(&self, route: Route, message: &Datum) -> Datum {
+    fn consistent(&self, route: Route, message: &Datum, kept: Kept<'_>) -> Datum {
         let mut of_phase = self.dice.of(Topic::Value, &[route.instance, route.round / self.rounds_per_phase()]);
         let (value, is_split) = (of_phase.below(SMALL_VALUES), !of_phase.one_in(3));
         let value = (value + if is_split { of_phase.half(route.to.index(), self.n) as u64 } else { 0 }) % SMALL_VALUES;
         replaced(message, &self.sorts[self.position(route.round)], &mut |part, sort| match (part, sort) {
             (Datum::Option(None), Sort::Option(inner)) => scalar(inner, value).map(Datum::some),
-            _ => scalar(sort, value),
+            _ => kept(part, sort).or_else(|| scalar(sort, value)),
         })
     }
 

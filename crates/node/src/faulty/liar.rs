@@ -26,7 +26,7 @@ pub(super) struct Liar {
     round_timeout: u64,
     behaviour: Behaviour,
     dice: Dice,
-    forger: Forger,
+    pub(super) forger: Forger,
     outgoing: Outgoing,
     /// The highest round in which each correct peer was seen.
     reached: BTreeMap<(InstanceId, Pid), u64>,
