@@ -26,7 +26,8 @@ pub fn member<'a, P: Process>(
         Some(all.iter().find(|input| twin > 0 && **input != all[me]).unwrap_or(&all[me]).clone())
     });
     let config = Config { max_finished: 1 << 20, ..config.clone() };
-    let Ok(mut member) = FaultyMember::new(&config, behaviour, parameters, inputs, &|config| Ok::<_, Infallible>(node::<P>(config, long_lived)));
+    let Ok(mut member) =
+        FaultyMember::new(&config, behaviour, parameters, inputs, &|config| Ok::<_, Infallible>(node::<P>(config, long_lived)));
     member.set_keys(keys::of(behaviour.accomplices.clone()));
     member
 }

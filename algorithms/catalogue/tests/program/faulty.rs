@@ -27,7 +27,7 @@ fn no_run_with_lies_fails() {
 
 #[test]
 fn a_cluster_decides_with_an_equivocating_member_and_its_traces_replay() {
-    for (algorithm, transport, faulty) in [("pbft_normal", "udp", 3), ("pbft_normal", "tcp", 1)] {
+    for (algorithm, transport, faulty) in [("pbft_normal", "udp", 3), ("tendermint", "tcp", 1), ("hotstuff", "tls", 0)] {
         let folder = format!("faulty-{algorithm}-{transport}");
         let line = format!("cluster {algorithm} -n 4 --transport {transport} --faulty {faulty} --seed 1 --keep {folder}");
         let (code, found) = heardof(&line);

@@ -4,11 +4,11 @@
 
 use super::{INSTANCE, LONGEST_WAIT, Options, config, own_seed};
 use crate::host::{Host, Identity};
-use crate::{Cluster, NetError, Recovery, TransportKind};
+use crate::{Cluster, NetError, Recovery, TransportKind, signing_keys};
 use heardof_core::Pid;
-use heardof_core::process::Process;
+use heardof_core::process::{Faults, Process};
 use heardof_node::faulty::{Behaviour, FaultyMember, Lie};
-use heardof_node::{Config, Engine, InstanceId, LongLived, Node};
+use heardof_node::{Config, Engine, InstanceId, LongLived, Node, statement_sort};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -66,7 +66,11 @@ pub fn run_faulty<P: Process>(
         Ok::<_, NetError>(node)
     };
     let config = config(cluster, me, options, &host);
-    let mut member = FaultyMember::new(&config, behaviour, &cluster.parameters()?, Rc::new(inputs), &start)?;
+    let parameters = cluster.parameters()?;
+    let mut member = FaultyMember::new(&config, behaviour, &parameters, Rc::new(inputs), &start)?;
+    if statement_sort::<P>().is_some() && matches!(P::faults(&parameters), Faults::Byzantine { at_most: 1.. }) {
+        member.set_keys(signing_keys(cluster, me)?);
+    }
     member.propose(0, INSTANCE);
     member.handle_start(0);
     while !stop() {
