@@ -41,6 +41,7 @@ chapters! {
     Language = "../../../docs/book/src/language.md";
     RustSubset = "../../../docs/book/src/rust-subset.md";
     Operations = "../../../docs/book/src/operations.md";
+    Signatures = "../../../docs/book/src/signatures.md";
     YourOwnCrate = "../../../docs/book/src/your-own-crate.md";
     Exercise = "../../../docs/book/src/exercise.md";
     Glossary = "../../../docs/book/src/glossary.md";
