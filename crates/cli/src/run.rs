@@ -49,7 +49,7 @@ pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     (options.trace, options.storage) = (args.trace.clone(), args.storage.clone());
     (options.wait, options.linger, options.time_limit) = (args.wait, args.linger, args.time_limit);
     options.passes_on = passes_on(a);
-    options.seed = args.seed.unwrap_or_else(|| u64::from(std::process::id()));
+    options.seed = args.seed.unwrap_or(options.seed);
     if !assumed.is_empty() {
         // Synchrony is assumed: no process runs ahead of the clock.
         options.grace = Some(cluster.round_timeout);
@@ -110,7 +110,11 @@ fn decide(Process { entry, args, cluster, input, options, mut banner }: Process<
         // Why there is no decision, as far as this process can tell.
         outcome.seen.iter().filter(|seen| seen.lately > 0).for_each(|seen| eprintln!("{seen}"));
     }
+    if outcome.counters.panics > 0 && !matches!(outcome.ending, Ending::Stopped(_)) {
+        eprintln!("warning: received values made `update` panic, so their messages counted as lost; `prove` finds such arithmetic");
+    }
     Ok(match outcome.ending {
+        _ if !broken.is_empty() => Verdict::Violated,
         Ending::Retired => Verdict::Holds,
         Ending::Stopped(_) => Verdict::Violated,
         Ending::TimeLimit => Verdict::Undecided,

@@ -4,7 +4,6 @@
 
 use crate::fs::{FileSystem, OsFiles};
 use std::fmt;
-use std::hash::{BuildHasher, Hasher, RandomState};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -123,7 +122,7 @@ pub(crate) fn thread(name: &str) -> std::thread::Builder {
 
 /// A random number. The standard library seeds the keys of its hash maps from the operating system.
 pub(crate) fn random_number() -> u64 {
-    RandomState::new().build_hasher().finish()
+    heardof_net::random_seed()
 }
 
 struct Os;

@@ -8,7 +8,7 @@ pub use faulty::{FaultyOptions, run_faulty};
 pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
 
 use crate::host::{Host, Identity, TraceFile, nanos};
-use crate::{Cluster, NetError, Refused, TransportKind};
+use crate::{Cluster, NetError, Refused, TransportKind, random_seed};
 use heardof_core::process::Process;
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Record, RoundRecord};
@@ -62,7 +62,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// The defaults: `wait` 10 s, `gather` 1 s, `linger` 2 s, no time limit and no trace.
+    /// The defaults: `wait` 10 s, `gather` 1 s, `linger` 2 s, no time limit, no trace, and a [random](random_seed) seed.
     pub fn new(fingerprint: u64) -> Options {
         Options {
             fingerprint,
@@ -73,7 +73,7 @@ impl Options {
             grace: None,
             linger: Duration::from_secs(2),
             time_limit: None,
-            seed: 0,
+            seed: random_seed(),
             retire_when_decided: true,
             passes_on: true,
         }
@@ -263,6 +263,7 @@ fn run_on<P: Specified>(
     let trace_header = Header::of::<P>(options.fingerprint, &cluster.name, me, n, &parameters, &input);
     let mut hosted = Hosted { node: Node::<P>::new(config).map_err(NetError::Start)?, app: Single(None) };
     crate::keys::equip(&mut hosted.node, cluster, me)?;
+    hosted.node.expect_liars(host.identity.liars);
     if cluster.transport != TransportKind::Udp {
         hosted.node.allow_large_messages();
     }
@@ -349,8 +350,13 @@ impl<P: Specified> Driver<'_, P> {
 
     fn settle(&mut self) -> Result<(), NetError> {
         let Driver { host, hosted, monitor, outcome, alarm, on_news, waits_for_room, .. } = self;
+        hosted.node.finished_peers(INSTANCE).into_iter().for_each(|q| monitor.note_finished(q));
+        // A helping instance runs rounds that other finished processes need not join.
+        let is_helping = self.retired.is_some();
         host.settle(hosted, &mut |_, output| {
             match output {
+                // It has reported these outputs already.
+                Output::Changed { .. } if outcome.forwarded_by.is_some() => return,
                 Output::Changed { round, field, value } => {
                     outcome.outputs.retain(|(name, ..)| name != field);
                     outcome.outputs.push((field, value.clone(), *round));
@@ -360,7 +366,7 @@ impl<P: Specified> Driver<'_, P> {
                     outcome.forwarded_by = Some(*from);
                 }
                 Output::Alarm(what) => *alarm = Some(what.clone()),
-                Output::Record(Record::Round(record)) => watch(monitor, record, on_news),
+                Output::Record(Record::Round(record)) if !is_helping && outcome.forwarded_by.is_none() => watch(monitor, record, on_news),
                 _ => {}
             }
             on_news(&Event::Output(output));

@@ -116,6 +116,8 @@ pub fn frame_header<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64) ->
 pub(crate) struct Identity {
     pub(crate) header: wire::Header,
     pub(crate) greeting: Greeting,
+    /// How many of its peers may lie.
+    pub(crate) liars: usize,
 }
 
 impl Identity {
@@ -125,9 +127,9 @@ impl Identity {
     /// If the parameters do not fit, or processes may lie and could speak in the name of others.
     pub(crate) fn of<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64) -> Result<Identity, NetError> {
         let parameters: P::Parameters = cluster.parameters()?;
-        let lies = matches!(P::faults(&parameters), Faults::Byzantine { at_most: 1.. });
+        let liars = if let Faults::Byzantine { at_most } = P::faults(&parameters) { at_most } else { 0 };
         let vouched = cluster.transport == TransportKind::Tls || cluster.assume.iter().any(|assumed| assumed == AUTHENTIC_LINKS);
-        if lies && !vouched {
+        if liars > 0 && !vouched {
             let (name, transport) = (algorithm_name::<P>(), cluster.transport);
             return Err(cluster.problem(format!(
                 "{name} tolerates Byzantine processes, but over {transport} one can impersonate another: expected transport = \"tls\", \
@@ -135,7 +137,7 @@ impl Identity {
             )));
         }
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
-        Ok(Identity { header: header::<P>(cluster, me, fingerprint, &parameters), greeting })
+        Ok(Identity { header: header::<P>(cluster, me, fingerprint, &parameters), greeting, liars })
     }
 }
 
@@ -188,7 +190,7 @@ impl Host {
         truncation: Truncation,
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
         cluster.admits(storage)?;
-        let Identity { header, greeting } = identity;
+        let Identity { header, greeting, .. } = identity;
         let owner = Owner { cluster: header.cluster, fingerprint: header.fingerprint, process: header.sender };
         let (disk, entries) = storage
             .map(|folder| Disk::open(folder, &owner, truncation))

@@ -243,6 +243,7 @@ fn open<P: Process>(
     };
     let mut node = node.map_err(NetError::Start)?;
     crate::keys::equip(&mut node, cluster, me)?;
+    node.expect_liars(identity.liars);
     if extensions.checks_amnesia {
         node.check_amnesia();
     }

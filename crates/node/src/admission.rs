@@ -1,9 +1,10 @@
 //! Keeps a process out that has lost its state. For example, p1 restarts with an empty directory, p0 answers that it has heard p1, and p1
 //! never votes again.
 //!
-//! A process without durable state starts only when every peer has confirmed that it never heard this process in a round.
+//! A process without durable state starts only when every peer has confirmed that it never heard this process in a round. If f peers may lie,
+//! it cannot wait for the last f, and believes only f + 1 witnesses. A process that is admitted by mistake counts as a faulty one.
 
-use heardof_core::Pid;
+use heardof_core::{Pid, Set};
 
 #[derive(Debug)]
 pub(crate) struct Admission {
@@ -11,19 +12,38 @@ pub(crate) struct Admission {
     pub(crate) nonce: u64,
     /// The peers that have not confirmed yet.
     pub(crate) missing: Vec<Pid>,
-    /// A peer that has heard an earlier incarnation.
-    pub(crate) witness: Option<Pid>,
+    /// The peers that have heard an earlier incarnation.
+    witnesses: Set<Pid>,
+    /// How many peers may lie.
+    pub(crate) faulty: usize,
     /// For each process, whether this one may have heard it in a round.
     pub(crate) heard: Vec<bool>,
 }
 
 impl Admission {
-    pub(crate) fn new(me: Pid, n: usize, nonce: u64) -> Admission {
-        Admission { nonce, missing: Pid::all(n).filter(|q| *q != me).collect(), witness: None, heard: vec![false; n] }
+    pub(crate) fn new(me: Pid, n: usize, faulty: usize, nonce: u64) -> Admission {
+        Admission { nonce, missing: Pid::all(n).filter(|q| *q != me).collect(), witnesses: Set::new(), faulty, heard: vec![false; n] }
     }
 
     pub(crate) fn is_granted(&self) -> bool {
-        self.missing.is_empty() && self.witness.is_none()
+        self.missing.is_empty() && self.witness().is_none()
+    }
+
+    /// A peer that has heard an earlier incarnation, if enough say so.
+    pub(crate) fn witness(&self) -> Option<Pid> {
+        self.witnesses.first().copied().filter(|_| self.witnesses.len() > self.faulty)
+    }
+
+    /// Notes the answer of a peer that has not confirmed yet.
+    pub(crate) fn answer(&mut self, from: Pid, has_heard: bool) {
+        if has_heard {
+            self.witnesses.insert(from);
+            return;
+        }
+        self.missing.retain(|q| *q != from);
+        if self.missing.len() <= self.faulty {
+            self.missing.clear();
+        }
     }
 
     /// The process has its state. Its records do not say whom it has heard, so it assumes everybody.

@@ -52,6 +52,6 @@ impl<P: Process> Archive<P> {
 
     pub(crate) fn get(&self, place: u32) -> Decision<'_, P> {
         let Archived { id, round, outputs } = &self.ring[place as usize];
-        Decision { id: *id, round: *round, outputs, wants_reply: false }
+        Decision { id: *id, round: *round, outputs, wants_reply: false, helps: false }
     }
 }

@@ -90,6 +90,11 @@ impl RoundClock {
         }
     }
 
+    /// Lets the time-out grow in the next round.
+    pub(crate) fn lengthen(&mut self) {
+        self.too_short = true;
+    }
+
     /// Starts the grace period: another process is one round ahead.
     pub(crate) fn ahead(&mut self, timing: &Timing, now: u64) {
         if self.follow_at == NEVER {

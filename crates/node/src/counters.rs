@@ -48,7 +48,7 @@ counters! {
     decided,
     /// Instances stopped by an alarm.
     stopped,
-    /// Messages that cannot be decoded as the round's message type, or whose signatures are wrong. They count as lost.
+    /// Messages that cannot be decoded as the round's message type, or whose signatures or values are refused. They count as lost.
     messages_malformed,
     /// Messages of rounds already left.
     messages_late,

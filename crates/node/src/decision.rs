@@ -1,16 +1,21 @@
 //! How a finished instance answers a message: with its decision, if the sender has missed it.
 //!
 //! ```text
-//! payload of a decision   0 if the sender wants a reply, else 1 (u8) | a state that has the outputs
+//! payload of a decision   flags u8 | a state that has the outputs
+//! flags                   1: the sender wants no reply; 2: processes may lie, and the sender still takes part in rounds
 //! ```
+//!
+//! If the state is too long for a message, the sender empties its other fields.
 
 use crate::InstanceId;
 use crate::injected_bug::{Bug, injected};
 use crate::shared::{Doing, Shared};
+use crate::validation::emptied;
 use crate::wire::{Section, SectionKind};
-use heardof_core::Pid;
+use heardof_core::ir::Field;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::value::decode_all;
+use heardof_core::{Datum, Pid};
 
 /// The result of a finished instance, borrowed from the instance or from the archive.
 pub(crate) struct Decision<'a, P> {
@@ -20,7 +25,12 @@ pub(crate) struct Decision<'a, P> {
     pub(crate) outputs: &'a P,
     /// Whether the receiver is to confirm that it has finished too.
     pub(crate) wants_reply: bool,
+    /// Whether the receiver's pacemaker is to wait for the sender.
+    pub(crate) helps: bool,
 }
+
+const NO_REPLY: u8 = 1;
+const HELPS: u8 = 2;
 
 /// What a section shows about its sender.
 #[derive(PartialEq, Eq)]
@@ -58,17 +68,40 @@ impl<P: Process> Decision<'_, P> {
     pub(crate) fn send(&self, shared: &mut Shared, to: Pid) {
         let mut payload = std::mem::take(&mut shared.scratch);
         payload.clear();
-        payload.push(u8::from(!self.wants_reply));
+        payload.push(if self.wants_reply { 0 } else { NO_REPLY } | if self.helps { HELPS } else { 0 });
         self.outputs.encode(&mut payload);
+        if payload.len() > shared.send_queues.limit()
+            && let Some(outputs) = only_outputs(self.outputs)
+        {
+            payload.truncate(1);
+            outputs.encode(&mut payload);
+        }
         shared.counters.decisions_out += 1;
         shared.send(to, SectionKind::Decision, self.id, self.round, &payload);
         shared.scratch = payload;
     }
 }
 
+/// `state` with all fields emptied that are not outputs.
+#[cold]
+fn only_outputs<P: Process>(state: &P) -> Option<P> {
+    let mut others = P::fields().into_iter().filter(|field| !field.output);
+    let empty = |state: Datum, field: Field| {
+        let value = emptied(state.field(field.name)?, &field.sort);
+        state.with_field(field.name, value)
+    };
+    P::from_datum(&others.try_fold(state.to_datum(), empty)?)
+}
+
+/// Whether the sender of this payload claims that it still takes part in rounds.
+pub(crate) fn is_of_helper(payload: &[u8]) -> bool {
+    payload.first().is_some_and(|flags| flags & HELPS != 0)
+}
+
 /// The outputs in a payload, and whether its sender wants a reply. A malformed payload is counted.
 pub(crate) fn decode<P: Process>(shared: &mut Shared, payload: &[u8]) -> Option<(P, bool)> {
-    let decoded = payload.split_first().and_then(|(flag, state)| Some((shared.run(Doing::Decode, || decode_all(state)).ok()?, *flag == 0)));
+    let decoded =
+        payload.split_first().and_then(|(flag, state)| Some((shared.run(Doing::Decode, || decode_all(state)).ok()?, flag & NO_REPLY == 0)));
     shared.counters.decisions_malformed += u64::from(decoded.is_none());
     decoded
 }

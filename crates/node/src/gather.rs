@@ -1,12 +1,16 @@
 //! Waiting for peers before the first round.
 
 use crate::Timing;
-use heardof_core::Pid;
+use heardof_core::{Pid, Set};
 
 #[derive(Debug)]
 pub(crate) struct Gathering {
     /// For each process, whether a valid frame has arrived from it.
     present: Vec<bool>,
+    /// The peers that have started.
+    started: Set<Pid>,
+    /// How many peers may lie.
+    pub(crate) faulty: usize,
     /// The node is still waiting.
     lasts: bool,
     until: u64,
@@ -18,7 +22,7 @@ impl Gathering {
     pub(crate) fn new(me: Pid, n: usize) -> Gathering {
         let present = Pid::all(n).map(|p| p == me).collect();
         // No timer is due before `start`.
-        Gathering { present, lasts: true, until: u64::MAX, hello_at: u64::MAX, hello_every: 0 }
+        Gathering { present, started: Set::new(), faulty: 0, lasts: true, until: u64::MAX, hello_at: u64::MAX, hello_every: 0 }
     }
 
     pub(crate) fn start(&mut self, now: u64, timing: &Timing) {
@@ -31,6 +35,10 @@ impl Gathering {
 
     pub(crate) fn heard(&mut self, sender: Pid) {
         self.present[sender.index()] = true;
+    }
+
+    pub(crate) fn has_started(&mut self, sender: Pid) {
+        self.started.insert(sender);
     }
 
     pub(crate) fn heard_anybody(&self) -> bool {
@@ -63,9 +71,11 @@ impl Gathering {
         due
     }
 
-    /// Whether the wait ends now. It never ends before [`start`](Gathering::start).
-    pub(crate) fn ends(&mut self, now: u64, others_have_started: bool, alone: bool) -> bool {
+    /// Whether the wait ends now. It never ends before [`start`](Gathering::start). With assumed synchrony a liar must not end it,
+    /// because a correct process that starts later would miss rounds.
+    pub(crate) fn ends(&mut self, now: u64, alone: bool, is_synchronous: bool) -> bool {
         let over = now >= self.until && (self.heard_anybody() || alone);
+        let others_have_started = self.started.len() > if is_synchronous { self.faulty } else { 0 };
         let ends = self.lasts && self.hello_every > 0 && (self.everybody() || others_have_started || over);
         self.lasts &= !ends;
         ends

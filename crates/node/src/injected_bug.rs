@@ -71,6 +71,20 @@ heardof_core::bugs! {
     DamageIsTheEnd "damage-is-the-end",
     /// A last batch with one flipped bit is mistaken for a torn one.
     FlipIsTorn "flip-is-torn",
+    /// With liars and assumed synchrony, a process that has heard all leaves its round early.
+    RoundEndsEarly "round-ends-early",
+    /// With liars, a deadline starts without n − f processes in the round, and one late sender raises the time-out.
+    LiarSetsPace "liar-sets-pace",
+    /// A helping instance does not request missing messages.
+    HelperNeverPulls "helper-never-pulls",
+    /// A decided instance retires when one process, which may lie, claims a decision.
+    OneDecisionRetires "one-decision-retires",
+    /// A forged value is accepted although it is too large to be forwarded.
+    ValueUnlimited "value-unlimited",
+    /// A forged process id of n or more is delivered.
+    IdUnchecked "id-unchecked",
+    /// A forged value that makes `update` panic stops the instance.
+    ForgedValueStops "forged-value-stops",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

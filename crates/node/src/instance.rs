@@ -6,6 +6,7 @@
 //! | [`receive`] | what it does with a message |
 //! | [`rounds`] | when it leaves a round, and how it enters the next |
 //! | [`calls`] | the calls of the algorithm's `send`, `ready` and `update` |
+//! | [`byzantine`], [`retry`] | what it does if processes may lie, and if a forged value makes `update` panic |
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
 //! | [`signed`] | what only an instance with signatures does |
@@ -15,6 +16,7 @@
 //! A message of the current phase is decoded once, into the mailbox of its round. Mailboxes borrow their memory from the pools of the
 //! node, and return it after `update`.
 
+mod byzantine;
 pub(crate) mod calls;
 mod finish;
 mod journalled;
@@ -23,6 +25,7 @@ mod paced;
 mod receive;
 mod recorded;
 mod recovered;
+mod retry;
 mod rounds;
 mod signed;
 
@@ -37,13 +40,14 @@ use crate::evidence::Evidence;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_REQUESTS;
 use crate::output::{Alarm, Output};
+use crate::pacemaker::Pacemaker;
 use crate::shared::{Doing, Shared};
 use crate::wire::SectionKind;
 use crate::{App, Config};
 use calls::{Boxes, ContextOf, Encoded, GiveBack, Pools};
 use heardof_core::process::{Faults, Process, Rounds};
 use heardof_core::trace::{End, Record};
-use heardof_core::{Context, Datum, Phase, Pid};
+use heardof_core::{Context, Datum, Phase, Pid, Set};
 use life::{Awaits, Life};
 use std::collections::VecDeque;
 
@@ -81,6 +85,12 @@ pub(crate) struct Extra<P: Process> {
     /// The next round after which the recording of a long-lived instance digests the state.
     digest_at: u64,
     pub(crate) evidence: Option<Box<Evidence>>,
+    /// Ends the rounds if processes may lie.
+    pacemaker: Pacemaker,
+    /// The highest round in which a single process needs the help of this one.
+    called_to: u64,
+    /// If processes may lie: those that claim to run no more rounds. No deadline waits for them.
+    departed: Set<Pid>,
 }
 
 impl<P: Process> Default for Extra<P> {
@@ -101,6 +111,9 @@ impl<P: Process> Default for Extra<P> {
             wake_at: u64::MAX,
             digest_at: 0,
             evidence: None,
+            pacemaker: Pacemaker::default(),
+            called_to: 0,
+            departed: Set::new(),
         }
     }
 }
@@ -206,7 +219,8 @@ impl<P: Process> Instance<P> {
     /// until the phase ends, because it may be the coordinator.
     #[inline(always)]
     fn has_none_to_help(&self) -> bool {
-        matches!(self.life, Life::Helping(_)) && self.lead <= self.round - u64::from(self.k)
+        let called_to = || self.extra.as_ref().filter(|_| self.has_liars()).map_or(0, |extra| extra.called_to);
+        matches!(self.life, Life::Helping(_)) && self.lead.max(called_to()) <= self.round - u64::from(self.k)
     }
 
     /// Assumes that other processes have reached `round`, so that the instance catches up.
@@ -229,8 +243,10 @@ impl<P: Process> Instance<P> {
     pub(crate) fn round(&self) -> u64 {
         self.round
     }
+    /// Its state. If it helps after adopting a decision, the state that has those outputs.
     pub(crate) fn state(&self) -> &P {
-        &self.state
+        let is_helping = matches!(self.life, Life::Helping(_));
+        self.extra.as_ref().filter(|_| is_helping).and_then(|extra| extra.told.as_ref()).unwrap_or(&self.state)
     }
     pub(crate) fn timeout(&self) -> u64 {
         self.clock.timeout()
@@ -249,11 +265,12 @@ impl<P: Process> Instance<P> {
     /// Enters the first round, once the node has found its peers.
     pub(crate) fn start(&mut self, turn: &mut Turn<'_, P>) {
         let asked = match self.life.awaits() {
+            Some(Awaits::Peers) if self.has_pacemaker() && turn.shared.assumes_synchrony() => return self.await_quorum(turn),
             Some(Awaits::Peers | Awaits::Disk) if turn.shared.pacing.is_some() => self.resume_paced(turn, false),
             Some(Awaits::Peers) => self.next(turn, false),
             // A recovered instance has read its state from the disk.
             Some(Awaits::Disk) => self.resume::<false>(turn, false),
-            Some(Awaits::Messages | Awaits::Turn | Awaits::Work) | None => return,
+            Some(Awaits::Messages | Awaits::Turn | Awaits::Work | Awaits::Quorum) | None => return,
         };
         self.run(turn, asked);
     }
@@ -276,7 +293,12 @@ impl<P: Process> Instance<P> {
     /// The common case of [`due`](Self::due): a live instance waits for messages.
     #[inline(always)]
     pub(crate) fn waits(&self, now: u64) -> Option<u64> {
-        matches!(self.life, Life::Running(Awaits::Messages) | Life::Decided(Awaits::Messages)).then(|| self.clock.next(now))
+        matches!(self.life, Life::Running(Awaits::Messages) | Life::Decided(Awaits::Messages)).then(|| self.round_due(now))
+    }
+
+    #[inline(always)]
+    fn round_due(&self, now: u64) -> u64 {
+        if self.has_pacemaker() { self.pacemaker_due(now) } else { self.clock.next(now) }
     }
 
     /// When its timer is due.
@@ -284,7 +306,7 @@ impl<P: Process> Instance<P> {
         match self.life.awaits() {
             Some(Awaits::Turn) => now,
             Some(Awaits::Messages) if self.has_none_to_help() => self.reminds_at(),
-            Some(Awaits::Messages) => self.clock.next(now),
+            Some(Awaits::Messages | Awaits::Quorum) => self.round_due(now),
             Some(Awaits::Disk) if injected(Bug::SyncExpires) => self.clock.next(now),
             Some(Awaits::Peers | Awaits::Disk) => u64::MAX,
             Some(Awaits::Work) => self.extra.as_ref().map_or(u64::MAX, |extra| extra.wake_at),
@@ -299,18 +321,26 @@ impl<P: Process> Instance<P> {
                 self.run(turn, Some(asked));
                 if let Life::Helping(_) = self.life {
                     self.remind(turn);
-                } else if self.life.awaits() == Some(Awaits::Messages)
-                    && self.clock.asks(&turn.shared.config.timing, turn.now)
-                    && !injected(Bug::NeverAsks)
-                {
+                }
+                if self.life.awaits() != Some(Awaits::Messages) || self.has_none_to_help() {
+                    return;
+                }
+                if self.has_pacemaker() {
+                    self.announce(turn);
+                } else if self.clock.asks(&turn.shared.config.timing, turn.now) && self.may_pull() {
                     self.pull(turn);
                 }
             }
+            Some(Awaits::Quorum) => self.announce(turn),
             Some(Awaits::Disk) if injected(Bug::SyncExpires) && self.clock.expired(turn.now) => self.start(turn),
             Some(Awaits::Peers | Awaits::Disk) => {}
             Some(Awaits::Work) => self.wake(turn),
             None => self.remind(turn),
         }
+    }
+
+    fn may_pull(&self) -> bool {
+        !(injected(Bug::NeverAsks) || injected(Bug::HelperNeverPulls) && matches!(self.life, Life::Helping(_)))
     }
 
     /// Requests the missing messages of this round.
@@ -320,7 +350,7 @@ impl<P: Process> Instance<P> {
             turn.shared.counters.pulls_out += 1;
             turn.shared.send(turn.shared.unheard[k], SectionKind::Pull, self.id, self.round, &[]);
         }
-        if self.faulty > 0 {
+        if self.distrusts() {
             // The missing processes may have finished. One process's word for the decision is not enough, so ask the others too.
             for q in turn.shared.others() {
                 if !turn.shared.unheard.contains(&q) {

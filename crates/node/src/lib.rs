@@ -28,6 +28,9 @@
 //!   `Block`. Skipped rounds are executed with the messages received so far;
 //! * mailboxes are ordered by process id, so a replay sees the same one.
 //!
+//! If f processes may lie, a deadline starts only when n − f have reached the round, received values are validated, and an instance that
+//! has its outputs stays to help.
+//!
 //! One mechanism is outside the model: an instance that has decided or halted **retires** and answers stragglers with its decision. They
 //! report it as forwarded, and never write it into their state. This needs agreement and irrevocability of the outputs; processes whose
 //! outputs are not `Option`s never retire that way. The last [`Config::max_finished`] finished instances are remembered.
@@ -57,6 +60,7 @@ mod long_lived;
 mod monitor;
 mod node;
 mod output;
+mod pacemaker;
 mod pacing;
 mod send_queues;
 mod shared;
@@ -65,6 +69,7 @@ mod slab;
 mod steady;
 pub mod storage;
 mod together;
+mod validation;
 mod wheel;
 pub mod wire;
 

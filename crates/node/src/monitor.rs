@@ -6,11 +6,15 @@
 //! * If an assumed **safety** predicate is violated, that is an alarm: the algorithm's guarantees no longer apply.
 //! * If a predicate of **good phases** is violated for many rounds, that explains why there is no decision: "the last 12 rounds that
 //!   `coordinator_is_heard` applies to did not satisfy it".
+//!
+//! A missing message raises no alarm if its sender has finished, may have had nothing to send, or can be one of the f Byzantine processes.
+//! A process that is blamed once stays blamed.
 
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Speaks, SpecKind};
-use heardof_core::process::Rounds;
+use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::{Spec, Specified};
+use heardof_core::typed::{Builtin, FunctionOp, Node, Typed};
 use heardof_core::{HeardOf, Pid, Set, Value};
 use std::fmt;
 
@@ -20,10 +24,50 @@ pub struct Monitor<P: Specified> {
     n: usize,
     parameters: P::Parameters,
     watched: Vec<(Spec<P>, Seen)>,
+    /// For each round of a phase, whether a correct process may send this one no message.
+    may_be_silent: Vec<bool>,
+    finished: Set<Pid>,
+    /// The processes that count as Byzantine.
+    blamed: Set<Pid>,
+    /// The rounds so far, as they were heard.
+    observed: History<P>,
+    /// The rounds so far, with the senders added whose silence is no fault.
+    explained: History<P>,
+}
+
+/// What predicates read of earlier rounds.
+struct History<P: Specified> {
     /// The processes that this one has heard in every round so far.
     kernel: Set<Pid>,
     /// The heard-of sets of the previous round, for both cases.
     before: Option<[HeardOf<P>; 2]>,
+}
+
+impl<P: Specified> History<P> {
+    fn new(n: usize) -> Self {
+        History { kernel: Pid::all(n).collect(), before: None }
+    }
+
+    /// Whether a predicate holds in one of the cases. `None`: it does not apply to the first round.
+    fn satisfies(&self, spec: &Spec<P>, now: &[HeardOf<P>; 2]) -> Option<bool> {
+        let before = |k: usize| self.before.as_ref().map(|before| &before[k]);
+        let mut values = now.iter().enumerate().filter_map(|(k, now)| spec.run.of_round(None, before(k), now));
+        Some(values.next()? || values.any(|holds| holds))
+    }
+
+    fn push(&mut self, me: Pid, now: [HeardOf<P>; 2]) {
+        self.kernel = self.kernel.intersection(now[0].of(me));
+        self.before = Some(now);
+    }
+}
+
+/// For each round of a phase, whether its `send` can do anything but broadcast. Empty if the algorithm has no source.
+fn silent_rounds<P: Specified>() -> Vec<bool> {
+    let Some(typed) = P::heardof_text().and_then(|algorithm| Typed::new(&algorithm).ok()) else { return vec![] };
+    let omits = |node: &Node| {
+        matches!(node, Node::Builtin(Builtin::Function(FunctionOp::To | FunctionOp::ToAll | FunctionOp::Each | FunctionOp::Silent), ..))
+    };
+    typed.rounds.iter().map(|round| typed.reachable([&round.send]).into_iter().any(|body| body.any(&|e| omits(&e.node)))).collect()
 }
 
 /// Statistics of one predicate.
@@ -75,47 +119,79 @@ impl<P: Specified> Monitor<P> {
             let seen = Seen { predicate: spec.name, is_safety, rounds: 0, broken: 0, lately: 0 };
             speaks.then_some((spec, seen))
         });
-        Monitor { me, n, parameters, watched: watched.collect(), kernel: Pid::all(n).collect(), before: None }
+        let watched: Vec<(Spec<P>, Seen)> = watched.collect();
+        let may_be_silent = if watched.iter().any(|(_, seen)| seen.is_safety) { silent_rounds::<P>() } else { vec![] };
+        let (observed, explained) = (History::new(n), History::new(n));
+        Monitor { me, n, parameters, watched, may_be_silent, finished: Set::new(), blamed: Set::new(), observed, explained }
+    }
+
+    /// Notes that a process has announced that it has finished. Its silence is no fault from now on.
+    pub fn note_finished(&mut self, process: Pid) {
+        self.finished.insert(process);
     }
 
     /// Notes a completed round and this process's heard-of set in it. Returns the violated safety predicates.
     pub fn round(&mut self, round: usize, heard: Set<Pid>, coin: bool) -> Vec<&'static str> {
+        let explained = self.explain(round, &heard, coin);
+        let observed = self.cases(round, &heard, coin, &self.blamed, &self.observed);
+        let (name, mut broken) = (P::Rounds::names()[round % P::Rounds::len()], vec![]);
+        for (spec, seen) in &mut self.watched {
+            let holds = match &spec.kind {
+                SpecKind::Liveness { rounds, .. } if !rounds.is_empty() && !rounds.iter().any(|of| *of == name) => None,
+                SpecKind::Liveness { .. } => self.observed.satisfies(spec, &observed),
+                _ => self.explained.satisfies(spec, &explained),
+            };
+            let Some(holds) = holds else { continue };
+            seen.rounds += 1;
+            seen.broken += u64::from(!holds);
+            seen.lately = if holds { 0 } else { seen.lately + 1 };
+            broken.extend((seen.is_safety && !holds).then_some(spec.name));
+        }
+        self.observed.push(self.me, observed);
+        self.explained.push(self.me, explained);
+        broken
+    }
+
+    /// The heard-of sets that satisfy all safety predicates with the least blame, or else the observed ones.
+    fn explain(&mut self, round: usize, heard: &Set<Pid>, coin: bool) -> [HeardOf<P>; 2] {
+        let mut heard_sets = vec![heard.union(&self.finished), heard.clone()];
+        if self.may_be_silent.get(round % P::Rounds::len()) == Some(&true) {
+            heard_sets.splice(0..0, [heard_sets[0].union(&self.explained.kernel), Pid::all(self.n).collect()]);
+        }
+        heard_sets.dedup();
+        let faulty = if let Faults::Byzantine { at_most } = P::faults(&self.parameters) { at_most } else { 0 };
+        let missing: Set<Pid> = Pid::all(self.n).filter(|q| *q != self.me && !heard.contains(q) && !self.finished.contains(q)).collect();
+        let singles = missing.iter().map(|q| Set::from_iter([*q]));
+        let suspects = [Set::new()].into_iter().chain(singles).chain([missing.clone()]).map(|more| self.blamed.union(&more));
+        let explanation = suspects.filter(|blamed| blamed.len() <= faulty).find_map(|blamed| {
+            let safety = || self.watched.iter().filter(|(_, seen)| seen.is_safety);
+            let is_safe = |now: &[HeardOf<P>; 2]| safety().all(|(spec, _)| self.explained.satisfies(spec, now) != Some(false));
+            let now = heard_sets.iter().map(|heard| self.cases(round, heard, coin, &blamed, &self.explained)).find(is_safe)?;
+            Some((blamed, now))
+        });
+        let Some((blamed, now)) = explanation else { return self.cases(round, heard, coin, &self.blamed, &self.explained) };
+        self.blamed = blamed;
+        now
+    }
+
+    /// The heard-of sets if the others have heard the same processes as this one, and if they have heard all.
+    fn cases(&self, round: usize, heard: &Set<Pid>, coin: bool, blamed: &Set<Pid>, history: &History<P>) -> [HeardOf<P>; 2] {
         let all: Set<Pid> = Pid::all(self.n).collect();
-        let now = [heard.clone(), all.clone()].map(|others| {
-            let mut sets = vec![others; self.n];
+        [heard, &all].map(|others| {
+            let mut sets = vec![others.clone(); self.n];
             sets[self.me.index()] = heard.clone();
             let data = HeardOfData {
-                safe: sets.clone(),
+                safe: sets.iter().map(|heard| heard.difference(blamed)).collect(),
                 heard: sets,
                 coins: vec![coin; self.n],
-                active: all.clone(),
-                byzantine: Set::new(),
+                active: all.difference(blamed),
+                byzantine: blamed.clone(),
                 round,
-                kernel_before: self.kernel.clone(),
+                kernel_before: history.kernel.clone(),
                 parameters: self.parameters.to_datum(),
             };
             HeardOf::<P>::from_data(data).expect("parameters written by `to_datum` are read by `from_datum`")
-        });
-        let (name, mut broken) = (P::Rounds::names()[round % P::Rounds::len()], vec![]);
-        for (spec, seen) in &mut self.watched {
-            let speaks = match &spec.kind {
-                SpecKind::Liveness { rounds, .. } => rounds.is_empty() || rounds.iter().any(|of| *of == name),
-                _ => true,
-            };
-            let before = |k: usize| self.before.as_ref().map(|before| &before[k]);
-            let mut values = now.iter().enumerate().filter_map(|(k, now)| spec.run.of_round(None, before(k), now));
-            let Some(first) = values.next() else { continue };
-            let holds = first || values.any(|holds| holds);
-            if speaks {
-                seen.rounds += 1;
-                seen.broken += u64::from(!holds);
-                seen.lately = if holds { 0 } else { seen.lately + 1 };
-                broken.extend((seen.is_safety && !holds).then_some(spec.name));
-            }
-        }
-        self.kernel = self.kernel.intersection(&heard);
-        self.before = Some(now);
-        broken
+        })
     }
 
     /// The statistics of all predicates that the monitor can evaluate.

@@ -139,7 +139,7 @@ impl<P: Process> Node<P> {
         self.begin(now);
         self.report_recovery();
         self.gathering.start(now, &self.shared.config.timing);
-        self.gather(now, false, app);
+        self.gather(now, None, app);
     }
 
     /// Starts an instance for the application. Its first messages can be polled at once, unless the node is still waiting for peers.
@@ -219,7 +219,7 @@ impl<P: Process> Node<P> {
             return self.extended_frame(now, sender, sections, app);
         }
         if self.gathering.lasts() {
-            self.gather(now, !sections.is_empty(), app);
+            self.gather(now, (!sections.is_empty()).then_some(sender), app);
         } else if sections.is_empty() {
             // The sender is waiting for its peers. Answer, because this process may have nothing else to send.
             self.shared.send(sender, SectionKind::Here, 0, 0, &[]);
@@ -255,7 +255,7 @@ impl<P: Process> Node<P> {
             self.hurry();
         }
         if self.gathering.lasts() {
-            self.gather(now, false, app);
+            self.gather(now, None, app);
         } else {
             let mut fired = std::mem::take(&mut self.fired);
             self.wheel.fire(now, &mut fired);
@@ -356,8 +356,8 @@ impl<P: Process> Node<P> {
         self.shared.rounds_to_share = ROUNDS_TO_SHARE;
     }
 
-    /// Sends the hellos that are due, and starts the waiting instances when the wait for peers ends.
-    fn gather(&mut self, now: u64, others_have_started: bool, app: &mut dyn App<P>) {
+    /// Sends the hellos that are due, and starts the waiting instances when the wait for peers ends. `started` is a peer that has.
+    fn gather(&mut self, now: u64, started: Option<Pid>, app: &mut dyn App<P>) {
         if !self.is_admitted() {
             // No hellos: peers would answer them, and these answers would cause further hellos.
             if self.gathering.is_due(now) {
@@ -368,7 +368,8 @@ impl<P: Process> Node<P> {
         if self.gathering.says_hello(now) {
             self.shared.others().for_each(|q| self.shared.send_queues.hello(q));
         }
-        if self.gathering.ends(now, others_have_started, self.shared.config.timing.gather == 0) {
+        started.into_iter().for_each(|q| self.gathering.has_started(q));
+        if self.gathering.ends(now, self.shared.config.timing.gather == 0, self.shared.assumes_synchrony()) {
             let mut waiting = std::mem::take(&mut self.waiting).into_iter();
             self.guarded(now, app, |node, app| waiting.next().is_some_and(|place| node.start(now, place, app)));
         }

@@ -11,10 +11,10 @@ use crate::pacing::Pacing;
 use crate::send_queues::SendQueues;
 use crate::signal::Signal;
 use crate::wire::{Header, SectionKind};
-use crate::{Config, Counters, Output};
+use crate::{Config, Counters, Output, validation};
 use heardof_core::context::Coin;
 use heardof_core::trace::Received;
-use heardof_core::{Datum, Pid, Process};
+use heardof_core::{Datum, Pid, Process, Value};
 use std::collections::VecDeque;
 
 /// The function that is executing, to which a panic is attributed.
@@ -68,6 +68,8 @@ pub(crate) struct Shared {
     pub(crate) heard: Vec<(Pid, u64)>,
     /// The messages of completed rounds, once the driver has [asked for them](crate::Node::take_received).
     pub(crate) received: Option<Vec<Received>>,
+    /// The result of [`validation::most_blobs`], once it was needed.
+    most_blobs: Option<usize>,
     /// The outputs before that round.
     pub(crate) before: Vec<(&'static str, Datum)>,
     /// The part of coins that is the same for all instances.
@@ -99,6 +101,7 @@ impl Shared {
             unheard: vec![],
             heard: vec![],
             received: None,
+            most_blobs: None,
             before: vec![],
             coins: Coin::scramble(config.seed),
             incoming: None,
@@ -111,6 +114,21 @@ impl Shared {
 
     pub(crate) fn with_signing(self, signing: Option<Box<Signing>>) -> Shared {
         Shared { signing, ..self }
+    }
+
+    /// Whether the driver has configured rounds for an algorithm that assumes synchrony.
+    pub(crate) fn assumes_synchrony(&self) -> bool {
+        self.config.timing.grace >= self.config.timing.round_timeout
+    }
+
+    /// Whether a message of `length` bytes, which may be forged, passes the [`validation`].
+    #[inline(never)]
+    pub(crate) fn is_valid<P: Process, M: Value>(&mut self, message: &M, length: usize) -> bool {
+        let (n, value) = (self.config.n, message.to_datum());
+        let limit =
+            validation::blob_limit(self.send_queues.limit(), *self.most_blobs.get_or_insert_with(|| validation::most_blobs::<P>(n)));
+        // A margin, because the validation may count a few bytes more than the encoding has.
+        validation::has_only_members(&value, n) && (length <= limit / 8 || validation::fits(&value, &M::sort(), limit))
     }
 
     /// Runs code of the algorithm.

@@ -51,8 +51,8 @@ pub enum SectionKind {
     Pull,
     /// The sender asks whether the receiver knows the decision, for example after a round that ended at its deadline. No payload.
     Ask,
-    /// The sender is helping or retired. Payload: one byte, 0 if it wants a reply and otherwise 1; then an encoded state whose output
-    /// fields are the decision.
+    /// The sender is helping or retired. Payload: one byte of flags, even if it wants a reply; then an encoded state whose output fields
+    /// are the decision.
     Decision,
     /// The answer to a hello, from a process that has already started. It belongs to no instance. No payload.
     Here,

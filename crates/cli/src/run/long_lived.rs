@@ -58,6 +58,7 @@ pub(super) fn run(Process { entry, args, cluster, input, options, banner }: Proc
     }
     match (outcome.ending, terminal.rejected) {
         (Ending::Stopped(_), _) => Ok(Verdict::Violated),
+        _ if !terminal.broken.is_empty() => Ok(Verdict::Violated),
         (_, 0) => Ok(Verdict::Holds),
         (_, count) => Err(Failure::usage(format!("standard input: lines that were not requests: {count}"))),
     }

@@ -60,6 +60,7 @@ pub fn run_faulty<P: Process>(
         if cluster.transport != TransportKind::Udp {
             node.allow_large_messages();
         }
+        node.expect_liars(identity.liars);
         if *checks_amnesia {
             node.check_amnesia();
         }

@@ -110,6 +110,7 @@ pub fn run_long_lived<P: Specified>(
     let monitor = has_predicates.then(|| Monitor::new(me, cluster.n(), parameters.clone()));
     let config = Config { record: options.trace.is_some() || has_predicates, tell: false, ..config(cluster, me, options, &host) };
     let mut hosted = Hosted { node: Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?, app: Single(None) };
+    hosted.node.expect_liars(identity.liars);
     let header = Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
     host.trace = match &options.trace {
         None => None,

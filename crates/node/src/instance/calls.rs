@@ -224,7 +224,7 @@ pub(crate) enum Heard {
     Asked(Asked),
     /// Its sender was heard already.
     Duplicate,
-    /// It cannot be decoded as the round's message type.
+    /// It cannot be decoded as the round's message type, or is not valid.
     Malformed,
 }
 
@@ -237,6 +237,8 @@ pub(crate) struct Hear<'a, P: Process> {
     pub(crate) shared: &'a mut Shared,
     /// Whether to call `ready`, because the message belongs to the current round.
     pub(crate) asks: bool,
+    /// Whether the message may be forged.
+    pub(crate) validates: bool,
 }
 
 impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
@@ -245,6 +247,9 @@ impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
     #[inline(always)]
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Heard {
         let Ok(message) = self.shared.run(Doing::Decode, || decode_all(self.payload)) else { return Heard::Malformed };
+        if self.validates && !self.shared.is_valid::<P, R::Message>(&message, self.payload.len()) {
+            return Heard::Malformed;
+        }
         pool.lend(mailbox);
         match mailbox.deliver(credited(self.from, mailbox, self.ctx.n()), message) {
             false => Heard::Duplicate,

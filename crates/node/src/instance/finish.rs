@@ -85,7 +85,8 @@ impl<P: Process> Instance<P> {
     pub(super) fn decision_for(&self, shared: &Shared, to: Pid) -> Decision<'_, P> {
         let told = self.extra.as_ref().and_then(|extra| extra.told.as_ref());
         let wants_reply = shared.config.farewell && !self.has_finished(to);
-        Decision { id: self.id, round: self.round, outputs: told.unwrap_or(&self.state), wants_reply }
+        let helps = self.has_pacemaker() && self.life != Life::Retired;
+        Decision { id: self.id, round: self.round, outputs: told.unwrap_or(&self.state), wants_reply, helps }
     }
 
     fn note_finished(&mut self, shared: &Shared, q: Pid) {
@@ -106,7 +107,7 @@ impl<P: Process> Instance<P> {
         Some((self.round, told.unwrap_or(&mut self.state)))
     }
 
-    fn has_finished(&self, q: Pid) -> bool {
+    pub(crate) fn has_finished(&self, q: Pid) -> bool {
         self.extra.as_ref().is_some_and(|extra| extra.finished.get(q.index()) == Some(&true))
     }
 
@@ -138,29 +139,40 @@ impl<P: Process> Instance<P> {
         self.note_finished(turn.shared, from);
         if !turn.shared.passes_on::<P>() || !theirs.settled() {
             turn.shared.counters.decisions_known += 1;
+        } else if self.distrusts() && !(injected(Bug::OneDecisionRetires) && !self.is_undecided()) {
+            self.receive_claim(turn, from, &theirs);
         } else if let Life::Decided(_) = self.life {
             // It was completing the phase for the others, which can now get the decision instead.
             self.retire(turn, End::Retired(self.round as usize));
-        } else if self.vouched(from, &theirs) {
+        } else {
             self.adopt(turn, from, theirs);
+            self.retire(turn, End::Retired(self.round as usize));
         }
-        if self.life == Life::Retired && wants_reply {
+        if !self.is_live() && wants_reply {
             self.decision_for(turn.shared, from).send(turn.shared, from);
         }
     }
 
-    /// Notes a claimed decision. Returns whether enough processes claim these outputs that one of them is honest.
-    fn vouched(&mut self, from: Pid, theirs: &P) -> bool {
-        if self.faulty == 0 {
-            return true;
+    /// Notes a decision that may be forged. The instance believes outputs that f + 1 processes claim. It then helps, because others may
+    /// lack both f + 1 claims and a quorum for their rounds.
+    #[inline(never)]
+    fn receive_claim(&mut self, turn: &mut Turn<'_, P>, from: Pid, theirs: &P) {
+        let (claims, claimed) = (&mut self.extra.get_or_insert_default().claims, outputs(theirs));
+        claims.retain(|(q, _)| *q != from);
+        if claims.iter().filter(|(_, other)| *other == claimed).count() < usize::from(self.faulty) {
+            return claims.push((from, claimed));
         }
-        let (told, theirs) = (&mut self.extra.get_or_insert_default().claims, outputs(theirs));
-        told.retain(|(q, _)| *q != from);
-        let others = told.iter().filter(|(_, claimed)| *claimed == theirs).count();
-        told.push((from, theirs));
-        others >= usize::from(self.faulty)
+        *claims = vec![];
+        if let Life::Running(event) = self.life {
+            // Nobody vouches for the other fields of the sender's state.
+            let own = claimed.into_iter().try_fold(self.state.to_datum(), |state, (field, value)| state.with_field(field, value));
+            self.adopt(turn, from, own.as_ref().and_then(P::from_datum).expect("the outputs of one state fit into another"));
+            self.life = Life::Decided(event);
+        }
+        self.stay_to_help(turn);
     }
 
+    /// Reports the outputs of `theirs` as those of this instance.
     fn adopt(&mut self, turn: &mut Turn<'_, P>, from: Pid, theirs: P) {
         let round = self.round;
         let (records, tells) = (turn.shared.config.record, turn.shared.config.tell);
@@ -177,6 +189,5 @@ impl<P: Process> Instance<P> {
         turn.shared.counters.decided += 1;
         turn.app.decided(self.id, &theirs, Some(from));
         self.extra.get_or_insert_default().told = Some(theirs);
-        self.retire(turn, End::Retired(round as usize));
     }
 }

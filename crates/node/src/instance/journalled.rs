@@ -132,7 +132,7 @@ impl<P: Process> Instance<P> {
         let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks: Asks::Muted };
         P::Rounds::visit_pooled(k, boxes, turn.pools, enter).map_err(|_| INCONSISTENT)?;
         for (from, payload) in messages {
-            let hear = Hear { from: *from, payload, state, ctx, shared: turn.shared, asks: false };
+            let hear = Hear { from: *from, payload, state, ctx, shared: turn.shared, asks: false, validates: false };
             let Heard::Yes = P::Rounds::visit_pooled(k, boxes, turn.pools, hear) else { return Err(INCONSISTENT) };
         }
         if turn.shared.run(Doing::Halted, || state.halted())

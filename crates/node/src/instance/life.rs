@@ -8,6 +8,8 @@
 //!      └────────────────── halts, or receives the decision ─────────────────────┘
 //! ```
 //!
+//! If messages may be forged, an instance that receives the decision is `Helping` too, and only halting retires it.
+//!
 //! A panic of the algorithm leads from every state to `Stopped`. `Running` and `Decided` instances are *live*, and count towards
 //! [`Config::max_instances`](crate::Config::max_instances). The others are *finished*, and the node remembers the last of them.
 
@@ -17,7 +19,7 @@ pub enum Status {
     /// It takes part in rounds, or is about to.
     Running,
     /// It has decided, received the decision, or halted. It answers stragglers with its decision. If the algorithm is not
-    /// [`TRANSFERABLE`](heardof_core::Process::TRANSFERABLE), it takes part in their rounds instead.
+    /// [`TRANSFERABLE`](heardof_core::Process::TRANSFERABLE), it takes part in their rounds instead. If messages may be forged, it does both.
     Retired,
     /// It cannot go on: see the alarm. It answers no message, like a crashed process.
     Stopped,
@@ -47,6 +49,8 @@ pub(super) enum Awaits {
     Turn,
     /// The node has to find its peers before the first round.
     Peers,
+    /// With liars and assumed synchrony, n − f processes have to announce the instance before its first round.
+    Quorum,
     /// Its state has to be durable before the next round.
     Disk,
     /// A long-lived instance rests before a phase, until it has a reason to begin it.

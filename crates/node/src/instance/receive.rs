@@ -3,6 +3,7 @@
 use super::calls::{Asked, Hear, Heard, Senders};
 use super::life::Life;
 use super::{Instance, Turn};
+use crate::decision::is_of_helper;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{MAX_ROUNDS_AHEAD, MAX_ROUNDS_BEHIND};
 use crate::shared::Shared;
@@ -19,10 +20,15 @@ impl<P: Process> Instance<P> {
         }
         match (self.life, section.kind) {
             (Life::Stopped, _) | (_, SectionKind::Here) => {}
-            // A helping instance does not retire on a decision: where two processes may lie, two decisions convince no other process.
-            (Life::Retired, _) | (Life::Helping(_), SectionKind::Decision) => self.answer(turn.shared, from, section),
-            (_, SectionKind::Decision) => self.receive_decision(turn, from, section.payload),
-            (_, SectionKind::Message) if self.is_now(section.round) => return self.message(turn, from, section.payload),
+            (Life::Retired, _) => self.answer(turn.shared, from, section),
+            (_, SectionKind::Decision) => self.decision(turn, from, section),
+            (_, SectionKind::Message) if self.is_now(section.round) => {
+                let has_changed = self.message(turn, from, section.payload);
+                if self.has_pacemaker() {
+                    self.start_with_quorum(turn);
+                }
+                return has_changed;
+            }
             (_, kind) => {
                 if !self.is_within_reach(turn.shared, section.round) {
                     turn.shared.counters.messages_too_far_ahead += 1;
@@ -32,6 +38,34 @@ impl<P: Process> Instance<P> {
             }
         }
         true
+    }
+
+    /// Handles the decision of a peer. If processes may lie, it also shows the round of its sender.
+    fn decision(&mut self, turn: &mut Turn<'_, P>, from: Pid, section: &Section<'_>) {
+        match self.life {
+            // A helping instance does not retire on a decision: where two processes may lie, two decisions convince no other process.
+            Life::Helping(_) => self.answer(turn.shared, from, section),
+            _ => self.receive_decision(turn, from, section.payload),
+        }
+        if !self.has_pacemaker() || self.life.awaits().is_none() {
+            return;
+        }
+        if !is_of_helper(section.payload) {
+            self.extra.get_or_insert_default().departed.insert(from);
+        } else if self.is_within_reach(turn.shared, section.round) {
+            self.note(turn, from, section.round);
+        }
+        self.reconsider(turn);
+    }
+
+    /// Another process is known to be further than before.
+    fn reconsider(&mut self, turn: &mut Turn<'_, P>) {
+        if self.life.is_in_round() {
+            let asked = self.ask(turn);
+            self.run(turn, Some(asked));
+        } else if self.has_pacemaker() {
+            self.start_with_quorum(turn);
+        }
     }
 
     /// Whether the instance would catch up to `round`.
@@ -48,24 +82,29 @@ impl<P: Process> Instance<P> {
     /// Handles a message of the current round. Returns false if at most the mailbox changed.
     #[inline(always)]
     fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, mut payload: &[u8]) -> bool {
-        let noted = self.extra.is_some() || self.faulty > 0;
+        let noted = self.extra.is_some() || self.distrusts();
         if noted {
             self.note(turn, from, self.round);
             let Some(message) = self.verified(turn, from, self.round, payload) else { return true };
             payload = message;
         }
-        let (running, k) = (self.life.is_in_round(), usize::from(self.k));
-        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running };
+        let (running, k, validates) = (self.life.is_in_round(), usize::from(self.k), self.distrusts());
+        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: running, validates };
         match P::Rounds::visit_pooled(k, &mut self.boxes, turn.pools, hear) {
             Heard::Yes => {}
             // Wait for the timer, unless the deadline has passed while the round was blocked.
-            Heard::Asked(Asked::Wait) if !self.clock.expired(turn.now) && self.lead <= self.round => {}
+            Heard::Asked(Asked::Wait) if !self.clock.expired(turn.now) && self.lead <= self.round && !self.has_pacemaker() => {}
             Heard::Asked(asked) => {
                 self.run(turn, Some(asked));
                 return true;
             }
             Heard::Duplicate => turn.shared.counters.messages_duplicate += 1,
-            Heard::Malformed => turn.shared.counters.messages_malformed += 1,
+            Heard::Malformed => {
+                turn.shared.counters.messages_malformed += 1;
+                if self.has_pacemaker() {
+                    self.reconsider(turn);
+                }
+            }
         }
         noted
     }
@@ -73,24 +112,27 @@ impl<P: Process> Instance<P> {
     /// Handles a message of another round, or a request.
     fn other(&mut self, turn: &mut Turn<'_, P>, from: Pid, kind: SectionKind, section: &Section<'_>) {
         let round = section.round;
-        if turn.shared.passes_on::<P>() && matches!(self.life, Life::Helping(_)) && (kind != SectionKind::Message || round > self.round) {
+        let tells = turn.shared.passes_on::<P>() || self.has_pacemaker();
+        if tells && matches!(self.life, Life::Helping(_)) && (kind != SectionKind::Message || round > self.round) {
             // If enough processes send the same decision, the straggler adopts it. Otherwise this instance helps in its rounds.
             self.decision_for(turn.shared, from).send(turn.shared, from);
         }
         match kind {
             SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
-                self.clock.late(self.round - round);
+                if self.has_pacemaker() {
+                    self.late_among_liars(from, self.round - round);
+                } else {
+                    self.clock.late(self.round - round);
+                }
             }
             SectionKind::Message => self.keep(turn, from, round, section.payload),
             SectionKind::Pull => self.pulled(turn, from, round),
             SectionKind::Here => return,
             SectionKind::Ask | SectionKind::Decision => {}
         }
-        let news = self.note(turn, from, round);
-        if news && self.life.is_in_round() {
-            let asked = self.ask(turn);
-            self.run(turn, Some(asked));
+        if self.note(turn, from, round) {
+            self.reconsider(turn);
         }
     }
 
@@ -104,7 +146,8 @@ impl<P: Process> Instance<P> {
             return;
         }
         let Some(payload) = (if self.extra.is_some() { self.verified(turn, from, round, payload) } else { Some(payload) }) else { return };
-        let hear = Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false };
+        let hear =
+            Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false, validates: self.distrusts() };
         match P::Rounds::visit_pooled(k as usize, &mut self.boxes, turn.pools, hear) {
             Heard::Asked(_) | Heard::Yes => {}
             Heard::Duplicate => turn.shared.counters.messages_duplicate += 1,
@@ -129,7 +172,7 @@ impl<P: Process> Instance<P> {
     #[inline]
     pub(super) fn note(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
         let tracked = self.extra.as_ref().is_some_and(|extra| !extra.reached.is_empty());
-        if self.faulty == 0 && !tracked {
+        if !self.distrusts() && !tracked {
             // One witness is enough, and the rounds of individual processes are not tracked.
             if round <= self.lead || round <= self.round {
                 return round > self.round;
@@ -145,10 +188,14 @@ impl<P: Process> Instance<P> {
     }
 
     fn track(&mut self, turn: &mut Turn<'_, P>, from: Pid, round: u64) -> bool {
+        if self.has_liars() {
+            self.note_call(turn.shared, round);
+        }
         let reached = &mut self.extra.get_or_insert_default().reached;
         reached.resize(turn.shared.config.n, 0);
         if round < reached[from.index()] {
-            return false;
+            // The same claim may be a call now that this instance has come closer.
+            return matches!(self.life, Life::Helping(_)) && self.has_liars();
         }
         reached[from.index()] = round + 1;
         if round > self.round {
@@ -181,7 +228,8 @@ impl<P: Process> Instance<P> {
         }
         let me = turn.shared.config.me.index();
         let reached = self.extra.iter().flat_map(|extra| extra.reached.iter().enumerate());
-        1 + reached.filter(|(q, reached)| *q != me && **reached > round).count()
+        let has_departed = |q: usize| self.extra.as_ref().is_some_and(|extra| extra.departed.contains(&Pid::new(q)));
+        1 + reached.filter(|(q, reached)| *q != me && (**reached > round || has_departed(*q))).count()
     }
 
     /// A blocked peer asks for the message of a round.

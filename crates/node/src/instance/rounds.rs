@@ -7,10 +7,12 @@
 //!
 //! A round ends when `ready` says so, when all processes were heard, at its deadline, or when another process is ahead. It does not end
 //! while `ready` returns `Block`. Then the instance asks for the missing messages, first at the deadline and then at growing intervals.
+//! If processes may lie, the [pacemaker](crate::pacemaker) sets these times.
 //! Peers keep the messages of their last [`HISTORY_ROUNDS`](crate::limits::HISTORY_ROUNDS) rounds that may block.
 
 use super::calls::{self, Asked, Asks, Enter, Leave, Why};
 use super::life::{Awaits, Life};
+use super::retry::may_drop_messages;
 use super::{Instance, Turn};
 use crate::clock::patience;
 use crate::injected_bug::{Bug, injected};
@@ -54,6 +56,9 @@ impl<P: Process> Instance<P> {
     fn why_leave(&mut self, turn: &mut Turn<'_, P>, asked: Asked) -> Option<Why> {
         if self.has_none_to_help() {
             return None;
+        }
+        if self.has_pacemaker() {
+            return self.why_leave_among_liars(turn, asked);
         }
         if asked == Asked::Go {
             return Some(Why::Enough);
@@ -110,8 +115,13 @@ impl<P: Process> Instance<P> {
     /// Calls `update`. `None`: the instance has stopped.
     #[inline(always)]
     fn update(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<()> {
-        let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
-        if !P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave) {
+        let has_left = if self.distrusts() && may_drop_messages(turn.shared) {
+            self.leave_distrusting(turn, why)
+        } else {
+            let leave = Leave { state: &mut self.state, ctx: &self.ctx, shared: turn.shared, why };
+            P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, leave)
+        };
+        if !has_left {
             turn.shared.counters.left_below_ready += 1;
             self.stop(turn, Alarm::LeftBelowReady { round: self.round });
             return None;
@@ -191,7 +201,7 @@ impl<P: Process> Instance<P> {
         // Finish only at the end of a phase: the others may still need this process's messages in it.
         if !self.is_undecided() && self.k == 0 && self.round > 0 && turn.shared.config.retire_when_decided {
             // Undecided processes need its messages if outputs are not forwarded, or if processes may lie and one alone is not believed.
-            if !turn.shared.passes_on::<P>() || self.faulty > 0 {
+            if !turn.shared.passes_on::<P>() || self.distrusts() {
                 self.stay_to_help(turn);
                 return self.enter::<PACED>(turn, by_deadline);
             }
@@ -231,6 +241,9 @@ impl<P: Process> Instance<P> {
         // An instance that does not retire when decided may run for ever, so its round number must not raise the time-out.
         let patience = if turn.shared.config.retire_when_decided { patience(self.round) } else { 1 };
         self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+        if self.has_pacemaker() {
+            self.start_pacemaker(turn);
+        }
         if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }

@@ -70,8 +70,16 @@ impl<P: Process> Node<P> {
     /// instance `u64::MAX`.
     pub fn check_amnesia(&mut self) {
         let Config { me, n, seed, .. } = self.shared.config;
-        self.admission = Some(Box::new(Admission::new(me, n, Coin::scramble(!seed))));
+        self.admission = Some(Box::new(Admission::new(me, n, self.gathering.faulty, Coin::scramble(!seed))));
         self.allow_large_messages();
+    }
+
+    /// Tells the node that this many peers may lie, for what it does before its instances start. With assumed synchrony, its wait for peers
+    /// then ends early only if more than `faulty` have started. The [check for lost state](Node::check_amnesia) needs the confirmation of
+    /// all but `faulty`, and fails only if more have heard an earlier incarnation. Call it before [`handle_start`](Node::handle_start).
+    pub fn expect_liars(&mut self, faulty: usize) {
+        self.gathering.faulty = faulty;
+        self.admission.iter_mut().for_each(|admission| admission.faulty = faulty);
     }
 
     /// The peers whose confirmation this process [waits for](Node::check_amnesia).
@@ -81,7 +89,7 @@ impl<P: Process> Node<P> {
 
     /// A peer that has heard an earlier incarnation of this process, whose state is lost. The process then never takes part.
     pub fn amnesia_witness(&self) -> Option<Pid> {
-        self.admission.as_ref()?.witness
+        self.admission.as_ref()?.witness()
     }
 
     /// Replaces or withdraws the request of a long-lived instance. The algorithm is offered it in every round until it reads it. A
@@ -175,7 +183,7 @@ impl<P: Process> Node<P> {
                 self.admission_signal(from, section.round, signal);
             } else if self.is_admitted() {
                 if self.gathering.lasts() {
-                    self.gather(now, true, app);
+                    self.gather(now, Some(from), app);
                 }
                 let mut instances = singles(section);
                 self.guarded(now, app, |node, app| {
@@ -186,7 +194,7 @@ impl<P: Process> Node<P> {
             }
         }
         if self.gathering.lasts() {
-            self.gather(now, false, app);
+            self.gather(now, None, app);
         }
         let mut todo = self.long_lived_place();
         self.guarded(now, app, |node, app| {
@@ -205,11 +213,7 @@ impl<P: Process> Node<P> {
         if nonce != admission.nonce || !admission.missing.contains(&from) {
             return;
         }
-        if signal == Signal::HeardBefore {
-            admission.witness = Some(from);
-        } else {
-            admission.missing.retain(|q| *q != from);
-        }
+        admission.answer(from, signal == Signal::HeardBefore);
         // A journal begins with a checkpoint. Other logs stay empty until the first instance.
         if admission.is_granted() && self.shared.config.park {
             self.shared.emit(ADMITTED, Output::Over { bytes: vec![] });

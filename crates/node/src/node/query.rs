@@ -56,6 +56,10 @@ impl<P: Process> Node<P> {
     pub fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
         self.find(instance).map(|instance| instance.unfinished().collect()).unwrap_or_default()
     }
+    /// The other processes that have announced that they have finished an instance.
+    pub fn finished_peers(&self, instance: InstanceId) -> Vec<Pid> {
+        self.find(instance).map(|instance| self.shared.others().filter(|q| instance.has_finished(*q)).collect()).unwrap_or_default()
+    }
     /// The event counters.
     pub fn counters(&self) -> &Counters {
         &self.shared.counters
