@@ -5,13 +5,16 @@
 //! drawn from the *forgeries* of the round: every value of the message's type within the bounds of the check (words 0..values, as the
 //! inputs; counts up to n; all process ids; the phases explored; every variant and combination of them), and whatever else the receiver
 //! is sent in this round. Types that are not enumerated (strings, maps) leave only the latter. An altered message differs from what
-//! was sent, and one may be made up where nothing was sent.
+//! was sent, and one may be made up where nothing was sent. Where a process calculates with a received number, each of these messages is
+//! also forged with the ends of that number's type (`extremes`).
 //!
 //! Worked example: A(T, E, 1) with three processes that send 0, 0 and 1. A process that hears all three has the mailbox {0, 0, 1} as sent,
 //! and {1, 0, 1}, {0, 1, 1}, {0, 0, 0} with one message altered: three distinct ones, as the senders do not matter.
 //!
 //! Source: M. Biely, B. Charron-Bost, A. Gaillard, M. Hutle, A. Schiper, J. Widder: Tolerating corrupted communication. PODC 2007,
 //! Section 2.
+
+pub(crate) mod extremes;
 
 use crate::error::CheckError;
 use crate::limits::{MAX_SUCCESSORS, too_many};
@@ -50,7 +53,7 @@ impl Fault {
 /// there is one choice.
 pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: &Bounds, apart: u64) -> Result<Vec<Fault>, CheckError> {
     let stuck = |why| CheckError::Stuck { function: "faults".into(), why };
-    let forgeries = |senders: usize| forgeries(machine.algorithm(), bounds, senders);
+    let forgeries = |senders: usize| forgeries(machine.algorithm(), facts, bounds, senders);
     let n = bounds.n;
     match machine.faults(parameters).map_err(stuck)? {
         Faults::Benign | Faults::Value { at_most: 0 } => Ok(vec![Fault::default()]),
@@ -97,8 +100,8 @@ pub fn possible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<b
 }
 
 /// The forgeries of each round, if the messages of so many `senders` may be forged at once.
-fn forgeries(a: &Algorithm, bounds: &Bounds, senders: usize) -> Result<Vec<Vec<Datum>>, CheckError> {
-    let of = |round: &heardof_core::ir::Round| {
+fn forgeries(a: &Algorithm, facts: &Facts, bounds: &Bounds, senders: usize) -> Result<Vec<Vec<Datum>>, CheckError> {
+    let of = |(k, round): (usize, &heardof_core::ir::Round)| {
         let what = || format!("forged messages of round {} with n = {}", round.name, bounds.n);
         let values = match round.message.try_enumerate(bounds, FORGERIES_LIMIT) {
             Ok(values) => values,
@@ -111,12 +114,13 @@ fn forgeries(a: &Algorithm, bounds: &Bounds, senders: usize) -> Result<Vec<Vec<D
                 return Err(too_many(what(), count, &format!("values of {}", round.message), FORGERIES_LIMIT));
             }
         };
+        let values = extremes::added(values, &round.message, facts.extreme_sorts(k));
         match (values.len() as u128).saturating_pow(senders as u32) {
             mailboxes if mailboxes > MAX_SUCCESSORS as u128 => Err(too_many(what(), mailboxes, "mailboxes", MAX_SUCCESSORS)),
             _ => Ok(values),
         }
     };
-    a.rounds.iter().map(of).collect()
+    a.rounds.iter().enumerate().map(of).collect()
 }
 
 /// How many values [`Sort::enumerate`] gives, without making them.

@@ -224,7 +224,7 @@ impl Search<'_> {
 }
 
 /// For an operation that stops at the first item that decides: the result of its closure with which it goes on.
-fn quantifier(op: Builtin) -> Option<bool> {
+pub(crate) fn quantifier(op: Builtin) -> Option<bool> {
     use Builtin::{Consumer, HeardOf, Mailbox, Set, System};
     match op {
         System(SystemOp::Forall | SystemOp::ForallPairs | SystemOp::ForallPhase | SystemOp::ForallValue) => Some(true),

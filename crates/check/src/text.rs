@@ -13,6 +13,7 @@ use crate::partial::may_panic;
 use crate::symmetry;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
+use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Builtin, ConsumerOp, ContextOp, Effects, Expr, Function, MailboxOp, Node, Pattern, SystemOp, Typed, Variable};
 use heardof_core::{Datum, Machine, Phase, Pid, Sort};
 
@@ -45,6 +46,8 @@ pub struct Facts {
     pub asks: bool,
     /// The rounds of the phase whose `ready` has an operation that can panic, as a mask.
     pub ready_may_panic: u64,
+    /// For each round of the phase: the sorts of received numbers that a process calculates with. Their extreme values are forged.
+    extreme_sorts: Vec<Vec<Sort>>,
 }
 
 /// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or `#[resilience]` is left out, because its
@@ -84,6 +87,9 @@ impl Facts {
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
+        let forged = ForgedNumbers::of(&typed);
+        facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
+        facts.asymmetric = facts.asymmetric.or_else(|| overflows_in_order(&typed, &forged));
         for (k, round) in typed.rounds.iter().enumerate() {
             let ready = round.ready.iter().filter(|ready| !ready.effects().contains(Effects::NATIVE));
             facts.ready_may_panic |=
@@ -109,7 +115,13 @@ impl Facts {
             names_parameters: effects.contains(Effects::PARAMETERS),
             asks: effects.contains(Effects::REQUEST),
             ready_may_panic: 0,
+            extreme_sorts: vec![],
         }
+    }
+
+    /// The sorts of numbers whose extreme values are forged in round `k` of the phase.
+    pub(crate) fn extreme_sorts(&self, k: usize) -> &[Sort] {
+        self.extreme_sorts.get(k).map_or(&[], Vec::as_slice)
     }
 
     /// Whether a process can tell its own message from the others'.
@@ -185,6 +197,15 @@ fn counts_in_wide_integers(typed: &Typed) -> bool {
     let grows = |e: &Expr| calculates(e) && typed.sort(&e.ty).is_some_and(|sort| sort.any(&is_wide));
     let steps = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
     typed.reachable(steps.chain([&typed.init])).into_iter().any(|body| body.any(&grows))
+}
+
+/// `any` and `all` stop at the first message that decides, so whether they reach a forged number depends on the id of its sender.
+fn overflows_in_order(typed: &Typed, forged: &ForgedNumbers) -> Option<String> {
+    let overflows = |e: &Expr| matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && forged.operands(e).is_some();
+    let stops_early =
+        |e: &Expr| matches!(e.node, Node::Builtin(op, _) if symmetry::quantifier(op).is_some()) && typed.reaches(e, &overflows);
+    let depends = typed.reachable(typed.round_functions()).into_iter().any(|body| body.any(&stops_early));
+    depends.then(|| "whether a forged number overflows depends on the order of process ids".into())
 }
 
 fn leader_at_boundary(typed: &Typed) -> bool {

@@ -30,6 +30,8 @@ pub struct Refuted {
     doc: String,
     explanation: Explanation,
     replay: Replay,
+    /// A process overflows on a forged number.
+    is_overflow: bool,
     /// What runs show; none where the counterexample is a first state already.
     runs: Option<Runs>,
     advice: String,
@@ -75,6 +77,7 @@ fn one(entry: &Entry, problem: &Problem, condition: &Condition, model: &Model, r
         name: condition.name.clone(),
         doc: algorithm.spec(&about).map_or(String::new(), |spec| spec.doc.replace('\n', " ")),
         replay: refutation::replay_within(problem, &*entry.machine, condition, model, timeout),
+        is_overflow: refutation::is_forged_overflow(problem, condition, model),
         advice: advice(entry, condition, &about, &explanation, runs.as_ref()),
         about,
         explanation,
@@ -291,6 +294,7 @@ impl Refuted {
             Err(why) => lines.push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
         }
         lines.push(match &self.replay {
+            Replay::Same if self.is_overflow => "  replayed: the program overflows in this round".into(),
             Replay::Same => "  replayed: the program takes the same step".into(),
             Replay::Different(why) => format!("  replayed: THE PROGRAM TAKES ANOTHER STEP, which is a bug in the prover: {why}"),
             Replay::Not(why) => format!("  not replayed: {why}"),

@@ -51,6 +51,9 @@ pub const MOST_MEMBERS_FOR_SUBSETS: u32 = 6;
 /// How many different numbers are tried.
 pub const MOST_NUMBERS: usize = 64;
 
+/// The largest numeral whose neighbours are tried. Sums of a few such numbers stay far below 2^63.
+const LARGEST_NUMERAL: u64 = 1 << 51;
+
 /// The bounds on the lengths and keys of collections that are tried before all numbers are.
 const LONGEST: [i64; 2] = [2, 3];
 /// The largest number that is tried together with these bounds.
@@ -256,7 +259,7 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             continue;
         }
         match terms.node(term) {
-            TermNode::Int(value) if value.unsigned_abs() < 1 << 40 => {
+            TermNode::Int(value) if value.unsigned_abs() <= LARGEST_NUMERAL => {
                 mentioned.numerals.insert(*value);
             }
             TermNode::Var(var) => {

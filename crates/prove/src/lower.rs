@@ -42,7 +42,8 @@
 //!   from it and to count it. A collection whose keys have no formulas has no symbols, and whatever reads it is not covered.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike; see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of `choose_from`.
-//! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption.
+//! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption. It does not apply to numbers that can come from a
+//!   forged message: see `ranges`.
 //!
 //! # Fail closed
 //!
@@ -78,6 +79,7 @@ mod operators;
 mod options;
 mod panics;
 mod patterns;
+mod ranges;
 pub(crate) mod record;
 mod reserved;
 mod rotations;

@@ -15,14 +15,15 @@ mod given;
 mod numbered;
 mod read;
 mod replay;
+mod scale;
 
-pub use replay::{Replay, replay, replay_within};
+pub use replay::{Replay, is_forged_overflow, replay, replay_within};
 
 use crate::condition::{Condition, Problem};
 use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
 use crate::limit;
-use crate::lower::record::Reserved;
+use crate::lower::record::{LARGE, Reserved};
 use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::prove::limits;
@@ -30,6 +31,7 @@ use crate::term::{Role, Sort, Term, Wording};
 use given::Given;
 use heardof_core::ir::Algorithm;
 use read::Reader;
+use scale::Scale;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -68,14 +70,21 @@ pub fn explain_within(problem: &Problem, algorithm: &Algorithm, condition: &Cond
     let assumed = |h: &&crate::condition::Hypothesis| matches!(h.origin(), Origin::Invariant(_));
     let invariants: Vec<Term> = condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
     let uses = Uses::new(problem, algorithm, condition, &invariants);
-    Explanation {
+    let mut explanation = Explanation {
         constants: constants(reader, algorithm),
         table: table(reader, algorithm),
         broken,
         unmentioned: uses.unmentioned(),
         unrelated: uses.unrelated(),
         invariants: condition.hypotheses.iter().filter_map(|h| h.origin().invariant()).map(String::from).collect(),
+    };
+    if let Some(scale) = Scale::of(&problem.terms, model) {
+        explanation.constants.retain(|(name, _)| name != LARGE);
+        let texts = explanation.constants.iter_mut().map(|(_, value)| value).chain(explanation.table.iter_mut().flatten());
+        texts.for_each(|text| *text = scale.text(text));
+        explanation.broken.iter_mut().for_each(|broken| scale.translate(broken));
     }
+    explanation
 }
 
 /// Whether a symbol says nothing that the names of processes and numbers do not.

@@ -5,6 +5,7 @@ mod collections;
 mod conditions;
 mod crosscheck;
 mod expressions;
+mod forged;
 #[cfg(unix)]
 mod killed;
 mod loops;

@@ -1,7 +1,7 @@
 //! What a process may hear where messages are forged.
 
 use super::{Situation, Stepper, subsets};
-use crate::fault::Heard;
+use crate::fault::{Heard, extremes};
 use heardof_core::Datum;
 
 impl Stepper<'_> {
@@ -52,6 +52,15 @@ impl Stepper<'_> {
         for m in incoming {
             if *m > 0 && !all.contains(m) {
                 all.push(*m);
+            }
+        }
+        let sorts = self.set.facts.extreme_sorts(k);
+        if !sorts.is_empty() {
+            // Messages with a map or a string are in no enumeration.
+            let received = incoming.iter().filter(|m| **m > 0).map(|m| self.messages.value(m - 1).clone()).collect();
+            for message in extremes::added(received, &self.set.machine.algorithm().rounds[k].message, sorts) {
+                let m = self.messages.number(message) + 1;
+                all.extend((!all.contains(&m)).then_some(m));
             }
         }
         all.retain(|m| *m != sent);

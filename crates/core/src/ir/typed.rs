@@ -16,6 +16,7 @@
 //! Tools that edit the source form, such as the mutation generator, query a [`Resolution`] instead, and build calls with [`source`].
 
 mod expand;
+pub mod forged;
 pub mod ghost;
 mod keys;
 mod lower;

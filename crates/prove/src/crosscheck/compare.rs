@@ -2,7 +2,7 @@
 
 use super::evaluate::Evaluator;
 use super::plan::{Item, Plan};
-use super::run::{Run, Update, magnitude};
+use super::run::{Run, Update};
 use super::sample::Sampler;
 use super::window::{Universe, Window};
 use super::witness::Goal;
@@ -293,10 +293,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     }
 
     fn has_large_numbers(&self) -> bool {
-        let run = self.run;
-        let given = run.steps.iter().flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()));
-        let values = run.states.iter().flat_map(|system| &system.now).chain(&run.inputs).chain([&run.parameters]).chain(given);
-        values.map(magnitude).chain(self.plan.literals.last().copied()).any(|number| number > SMALL_NUMBER)
+        self.run.largest_number().max(self.plan.literals.last().copied().unwrap_or(0)) > SMALL_NUMBER
     }
 }
 

@@ -122,6 +122,12 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
+    /// The largest magnitude of a number in a state, or in anything that a process is given.
+    pub(super) fn largest_number(&self) -> u64 {
+        let given = self.steps.iter().flat_map(|step| step.requests.iter().chain(step.forged.iter().flatten()));
+        let values = self.states.iter().flat_map(|system| &system.now).chain(&self.inputs).chain([&self.parameters]).chain(given);
+        values.map(magnitude).max().unwrap_or(0)
+    }
     pub(super) fn rounds_per_phase(&self) -> usize {
         self.machine.algorithm().rounds.len()
     }

@@ -6,7 +6,7 @@
 use super::Obstacle;
 use super::parts::{Found, find, scalar};
 use super::run::{Run, Step, scalars};
-use crate::lower::record::{Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices};
+use crate::lower::record::{LEAST_LARGE, Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices};
 use crate::term::{Fun, Sort};
 use heardof_core::context::Coin;
 use heardof_core::system::SystemData;
@@ -147,6 +147,8 @@ impl<'a> Window<'a> {
                 (mask(&ho.heard[process(1)]) & !mask(&ho.safe[process(1)])) >> process(0) & 1
             }
             Meaning::Faulty => mask(&run.byzantine) >> process(0) & 1,
+            Meaning::Large if run.largest_number() >= LEAST_LARGE.unsigned_abs() => return Err(Obstacle::Overflow),
+            Meaning::Large => LEAST_LARGE,
             // A negative phase is the content of an absent option, and any process will do for it.
             Meaning::Coordinator => run.coordinator(arguments[0].max(0) as usize).map_err(|_| Obstacle::Undefined)?.index() as i64,
             Meaning::Rotation { rotation, has_ring } => self.rotate(rotation, has_ring, arguments),

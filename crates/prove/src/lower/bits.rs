@@ -41,7 +41,7 @@ impl<'a> Eval<'_, 'a> {
                     return trouble(at, "`pow` is linear only for small literals; write the cases with `match`");
                 };
                 let power = self.signed_literal(at, power)?;
-                self.demand_in_range("pow", at, &word, power);
+                self.demand_in_range("pow", e, &word, [a, b], power);
                 power
             }
             WordOp::CountOnes => match self.literal(a).filter(|a| *a >= 0) {

@@ -286,7 +286,8 @@ impl<'a> Assembly<'a> {
         self.world.define_reserved();
         loop {
             let before = condition.hypotheses.len();
-            for fact in &self.world.facts {
+            let is_about_ranges = self.world.ranges.large.is_some_and(|large| symbols.contains(&large));
+            for fact in self.world.facts.iter().chain(self.world.ranges.facts.iter().filter(|_| is_about_ranges)) {
                 if symbols.contains(&fact.about) && !condition.hypotheses.iter().any(|h| h.formula == fact.formula) {
                     condition.hypotheses.push(Hypothesis { label: fact.label.clone(), formula: checked(&self.world.terms, fact.formula)? });
                     mentioned(&self.world.terms, fact.formula, &mut seen, &mut symbols);

@@ -4,7 +4,7 @@
 //! `b ≤ a`, no result overflows, no panic is reached, some arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be
 //! assumed that is not known where the function is evaluated: a constraint on parameters must be defined for all parameters, a
 //! property where the invariants hold. What is taken from a mailbox is an option and needs no condition; that no count passes 2^64
-//! is an assumption.
+//! is an assumption, unless it can come from a forged message.
 //!
 //! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks on what it heard, each `#[safety]`
 //! predicate must hold; in any state, reachable or not. Where no round of an algorithm ever blocks, its predicates are assumptions on

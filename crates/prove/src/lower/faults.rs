@@ -14,6 +14,7 @@
 //! Section 2.
 
 use super::eval::{Eval, trouble};
+use super::ranges::Provenance;
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Mailbox, Value};
 use super::world::{Fact, Lowered, Place, World};
@@ -117,7 +118,7 @@ impl World<'_> {
             let name = format!("{}_forged", round.name);
             let message = self.abstracted(&round.message);
             let symbols = Symbols::declare(&mut self.terms, (&name, &prime), &message, of);
-            self.ranges(&symbols, &message, &arguments);
+            self.ranges(&symbols, &message, &arguments, Provenance::Forged);
             self.restrict_forged(key.0, step, &symbols);
             self.corruption.forged.insert(key, symbols);
         }

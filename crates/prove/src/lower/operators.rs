@@ -19,8 +19,8 @@ impl<'a> Eval<'_, 'a> {
                 let (a, b) = (self.number(a)?, self.number(b)?);
                 self.added(e, a, b)
             }
-            Op::Sub => self.difference(at, a, b),
-            Op::Mul => self.product(at, a, b),
+            Op::Sub => self.difference(e, a, b),
+            Op::Mul => self.product(e, a, b),
             Op::Div => self.division(at, op, a, b).map(|division| division.quotient),
             Op::Rem => self.division(at, op, a, b).map(|division| self.terms().minus(division.dividend, division.multiple)),
             Op::Eq => self.comparison(at, a, b, equal),

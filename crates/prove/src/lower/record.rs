@@ -11,6 +11,7 @@ use heardof_core::Sort as Data;
 use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
+pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE};
 pub(crate) use super::reserved::Reserved;
 pub(crate) use super::sources::{Carrier, Place, Source, Translated, Waiting, When};
 pub(crate) use super::symbols::field_name;
@@ -36,6 +37,8 @@ pub(crate) enum Meaning {
         step: usize,
     },
     Faulty,
+    /// A bound on all numbers that are not forged.
+    Large,
     Coordinator,
     Rotation {
         rotation: Rotation,
@@ -143,6 +146,7 @@ impl World<'_> {
             (self.numbers.get("phase").copied(), Meaning::Phase),
             (self.numbers.get("round").copied(), Meaning::Round),
             (self.corruption.faulty, Meaning::Faulty),
+            (self.ranges.large, Meaning::Large),
             (self.coordinator, Meaning::Coordinator),
             (self.lattice.below, Meaning::Below),
         ];
@@ -162,7 +166,7 @@ impl World<'_> {
                 Helper::PhaseOf | Helper::Zero => {}
             }
         }
-        Record { sources: self.sources.clone(), meanings, facts: self.facts.clone() }
+        Record { sources: self.sources.clone(), meanings, facts: [self.facts.as_slice(), &self.ranges.facts].concat() }
     }
 }
 

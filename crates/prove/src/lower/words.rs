@@ -1,7 +1,7 @@
 //! Integers: the range of their type, and arithmetic that may leave it.
 //!
 //! A field `x: u8` has the fact `∀i. 0 ≤ x(i) ≤ 255`, and `p.x + 1` demands `x(i) + 1 ≤ 255`. Of `u64` and `usize` only the bound at zero is
-//! known, and of `i64` no bound: that no number of 64 bits overflows is an assumption.
+//! known, and of `i64` no bound: that no number of 64 bits overflows is an assumption. `ranges` demands it of forged numbers.
 //!
 //! Arithmetic must be linear. `a / k` for a positive literal k is a new number `q` with `k·q ≤ a < k·(q + 1)`.
 //!
@@ -9,7 +9,7 @@
 //! can be shifted into the program's range ([`crate::finite::from_zero`]).
 
 use super::eval::{Eval, trouble};
-use super::symbols::Symbols;
+use super::symbols::{Length, Symbols, scalar};
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, World};
 use crate::injected_bug::{Bug, injected};
@@ -96,56 +96,87 @@ pub(super) fn matter(typed: &Typed) -> bool {
     bodies.any(|body| body.any(&calculates)) || typed.numbers.iter().any(is_word) || sorts.any(|sort| sort.any(&ends))
 }
 
-/// A number of a word, the symbol that it comes from, and what holds where there is one.
-struct Number {
-    about: Fun,
-    value: Term,
-    given: Term,
-    word: Data,
+/// An integer or a phase, the symbol that it comes from, and what holds where there is one.
+pub(super) struct Number {
+    pub(super) about: Fun,
+    pub(super) value: Term,
+    pub(super) given: Term,
+    pub(super) word: Data,
+    /// It is the length of a sequence.
+    pub(super) is_length: bool,
 }
 
-/// The numbers that the symbols of a thing of sort `data` hold at `arguments`, where `given` holds.
-fn numbers(terms: &mut Terms, symbols: &Symbols, data: &Data, arguments: &[Term], given: Term, out: &mut Vec<Number>) {
-    match (symbols, data) {
-        (Symbols::Scalar(about), Data::Word(_)) => {
-            out.push(Number { about: *about, value: terms.app(*about, arguments), given, word: data.clone() });
-        }
-        (Symbols::Option(some, value), Data::Option(data)) => {
-            let some = terms.app(*some, arguments);
-            let given = terms.and([given, some]);
-            numbers(terms, value, data, arguments, given, out);
-        }
-        (Symbols::Tuple(items), Data::Tuple(sorts)) => {
-            items.iter().zip(sorts).for_each(|(item, data)| numbers(terms, item, data, arguments, given, out));
-        }
-        (Symbols::Struct(_, fields), Data::Struct(_, sorts)) => {
-            fields.iter().zip(sorts).for_each(|((_, field), (_, data))| numbers(terms, field, data, arguments, given, out));
-        }
-        (Symbols::Enum(_, tag, variants), Data::Enum(_, sorts)) => {
-            for (k, (fields, (_, sorts))) in variants.iter().zip(sorts).enumerate() {
-                let (tag, number) = (terms.app(*tag, arguments), terms.int(k as i64));
-                let this = terms.eq(tag, number);
-                let given = terms.and([given, this]);
-                fields.iter().zip(sorts).for_each(|(field, (_, data))| numbers(terms, field, data, arguments, given, out));
+/// The numbers of some types among symbols.
+pub(super) struct Numbers {
+    wanted: fn(&Data) -> bool,
+    pub(super) list: Vec<Number>,
+}
+
+impl Numbers {
+    pub(super) fn such_that(wanted: fn(&Data) -> bool) -> Numbers {
+        Numbers { wanted, list: vec![] }
+    }
+
+    /// Adds the numbers that the symbols of a thing of sort `data` hold at `arguments`, where `given` holds.
+    pub(super) fn add(&mut self, terms: &mut Terms, symbols: &Symbols, data: &Data, arguments: &[Term], given: Term) {
+        match (symbols, data) {
+            (Symbols::Scalar(about), _) if (self.wanted)(data) => {
+                self.list.push(Number { about: *about, value: terms.app(*about, arguments), given, word: data.clone(), is_length: false });
             }
-        }
-        (Symbols::Set(about), Data::Set(word)) if matches!(**word, Data::Word(_)) => {
-            let element = terms.variable("e", Sort::Value);
-            let (value, set) = (terms.var(element), terms.app(*about, arguments));
-            let inside = terms.member(value, set);
-            out.push(Number { about: *about, value, given: terms.and([given, inside]), word: (**word).clone() });
-        }
-        _ if let Some(contents) = symbols.contents(terms, arguments) => {
-            let given = terms.and([given, contents.present]);
-            if let Symbols::Map { sort, variables, has, .. } = symbols {
-                let parts = super::value::keys::parts(sort).into_iter().flatten().zip(variables);
-                out.extend(parts.filter_map(|(part, key)| Some(Number { about: *has, value: terms.var(*key), given, word: part.word? })));
+            (Symbols::Optional(about), Data::Option(data)) => self.add(terms, &Symbols::Scalar(*about), data, arguments, given),
+            (Symbols::Option(some, value), Data::Option(data)) => {
+                let some = terms.app(*some, arguments);
+                let given = terms.and([given, some]);
+                self.add(terms, value, data, arguments, given);
             }
-            if let Data::Map(_, data) = data {
-                numbers(terms, contents.symbols, data, &contents.arguments, given, out);
+            (Symbols::Tuple(items), Data::Tuple(sorts)) => {
+                items.iter().zip(sorts).for_each(|(item, data)| self.add(terms, item, data, arguments, given));
             }
+            (Symbols::Struct(_, fields), Data::Struct(_, sorts)) => {
+                fields.iter().zip(sorts).for_each(|((_, field), (_, data))| self.add(terms, field, data, arguments, given));
+            }
+            (Symbols::Enum(_, tag, variants), Data::Enum(_, sorts)) => {
+                for (k, (fields, (_, sorts))) in variants.iter().zip(sorts).enumerate() {
+                    let (tag, number) = (terms.app(*tag, arguments), terms.int(k as i64));
+                    let this = terms.eq(tag, number);
+                    let given = terms.and([given, this]);
+                    fields.iter().zip(sorts).for_each(|(field, (_, data))| self.add(terms, field, data, arguments, given));
+                }
+            }
+            (Symbols::Set(about), Data::Set(word)) if let Some(sort) = scalar(word).filter(|_| (self.wanted)(word)) => {
+                let element = terms.variable("e", sort);
+                let (value, set) = (terms.var(element), terms.app(*about, arguments));
+                let inside = terms.member(value, set);
+                self.list.push(Number {
+                    about: *about,
+                    value,
+                    given: terms.and([given, inside]),
+                    word: (**word).clone(),
+                    is_length: false,
+                });
+            }
+            _ if let Some(contents) = symbols.contents(terms, arguments) => {
+                if let Symbols::Sequence { len: Length::Symbol(about), .. } = symbols
+                    && (self.wanted)(&Data::Nat)
+                {
+                    self.list.push(Number { about: *about, value: terms.app(*about, arguments), given, word: Data::Nat, is_length: true });
+                }
+                let given = terms.and([given, contents.present]);
+                if let Symbols::Map { sort, variables, has, .. } = symbols {
+                    let parts = super::value::keys::parts(sort).into_iter().flatten().zip(variables);
+                    for (part, key) in parts.filter(|(part, _)| part.sort != Sort::Process && part.ends[1].is_none()) {
+                        let word = part.word.unwrap_or(Data::Nat);
+                        if (self.wanted)(&word) {
+                            self.list.push(Number { about: *has, value: terms.var(*key), given, word, is_length: false });
+                        }
+                    }
+                }
+                if let Data::Map(_, data) = data {
+                    self.add(terms, contents.symbols, data, &contents.arguments, given);
+                }
+            }
+            _ => {}
         }
-        _ => {}
     }
 }
 
@@ -166,9 +197,9 @@ impl World<'_> {
         let terms = &mut self.terms;
         let variables: Vec<_> = arguments.iter().map(|sort| terms.variable("i", *sort)).collect();
         let at: Vec<Term> = variables.iter().map(|v| terms.var(*v)).collect();
-        let (mut found, always) = (vec![], terms.bool(true));
-        numbers(terms, symbols, data, &at, always, &mut found);
-        for Number { about, value, given, word } in found {
+        let (mut found, always) = (Numbers::such_that(|data| matches!(data, Data::Word(_))), terms.bool(true));
+        found.add(terms, symbols, data, &at, always);
+        for Number { about, value, given, word, .. } in found.list {
             let [least, most] = bounds(&word);
             let inside = within(terms, value, [least, most.map(|most| most - i64::from(injected(Bug::WordTooNarrow)))]);
             let body = terms.implies(given, inside);
@@ -295,26 +326,28 @@ impl<'a> Eval<'_, 'a> {
         })
     }
     /// Demands that a result does not overflow. That an unsigned result is not negative is a separate condition of subtraction.
-    pub(super) fn demand_in_range(&mut self, what: &'static str, at: Pos, word: &Data, result: Term) {
+    pub(super) fn demand_in_range(&mut self, what: &'static str, e: &Expr, word: &Data, operands: [Term; 2], result: Term) {
         let [least, most] = bounds(word);
-        if most.is_some() {
-            let inside = within(self.terms(), result, [least.filter(|_| is_signed(word)), most]);
-            self.demand(what, at, inside);
+        if most.is_none() {
+            return self.demand_in_wide_range(what, e, word, operands, result);
         }
+        let inside = within(self.terms(), result, [least.filter(|_| is_signed(word)), most]);
+        self.demand(what, e.at, inside);
     }
 
     /// `a + b`, which has the type and the position of `e`.
     pub(super) fn added(&mut self, e: &Expr, a: Term, b: Term) -> Lowered<Term> {
         let (word, sum) = (self.word(e)?, self.exactly(e.at, Op::Add, a, b)?);
-        self.demand_in_range("add", e.at, &word, sum);
+        self.demand_in_range("add", e, &word, [a, b], sum);
         Ok(sum)
     }
 
-    pub(super) fn difference(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+    pub(super) fn difference(&mut self, e: &Expr, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+        let at = e.at;
         let (word, (a, b)) = (self.word(a)?, self.operands(at, Op::Sub, a, b)?);
         if is_signed(&word) {
             let difference = self.terms().minus(a, b);
-            self.demand_in_range("sub", at, &word, difference);
+            self.demand_in_range("sub", e, &word, [a, b], difference);
             return Ok(difference);
         }
         let not_negative = self.terms().le(b, a);
@@ -322,10 +355,10 @@ impl<'a> Eval<'_, 'a> {
         Ok(self.terms().minus(a, b))
     }
 
-    pub(super) fn product(&mut self, at: Pos, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
+    pub(super) fn product(&mut self, e: &Expr, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
         let (word, a, b) = (self.word(a)?, self.number(a)?, self.number(b)?);
-        let product = self.exactly(at, Op::Mul, a, b)?;
-        self.demand_in_range("mul", at, &word, product);
+        let product = self.exactly(e.at, Op::Mul, a, b)?;
+        self.demand_in_range("mul", e, &word, [a, b], product);
         Ok(product)
     }
 

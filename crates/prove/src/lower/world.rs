@@ -7,6 +7,7 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
+use super::ranges::{Provenance, Ranges};
 use super::reserved::Reserved;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
@@ -106,6 +107,7 @@ pub(super) struct World<'a> {
     /// Numbers of words are more than values in an order: see `words`.
     pub(super) words_matter: bool,
     pub(super) waiting: Waiting,
+    pub(super) ranges: Ranges,
 }
 
 impl<'a> World<'a> {
@@ -127,6 +129,7 @@ impl<'a> World<'a> {
         let stem = if matches!(input_sort, Data::Struct(..)) { "" } else { "input" };
         let input = Symbols::declare(&mut terms, (stem, ""), &input_sort, given(&process));
         let naturals = terms.find("n").into_iter().collect();
+        let ranges = Ranges::new(algorithm, &mut terms);
         let mut world = World {
             algorithm,
             terms,
@@ -148,17 +151,19 @@ impl<'a> World<'a> {
             corruption: Corruption::default(),
             words_matter,
             waiting: Waiting::Block,
+            ranges,
         };
         let (state, parameters, input) = (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
-        world.ranges(&state, &state_sort, &process);
-        world.ranges(&parameters, &parameters_sort, &[]);
-        world.ranges(&input, &input_sort, &process);
+        world.ranges(&state, &state_sort, &process, Provenance::State);
+        world.ranges(&parameters, &parameters_sort, &[], Provenance::Trusted);
+        world.ranges(&input, &input_sort, &process, Provenance::Trusted);
         world
     }
 
     /// Numbers are in the range of their sort.
-    pub(super) fn ranges(&mut self, symbols: &Symbols, data: &Data, arguments: &[Sort]) {
+    pub(super) fn ranges(&mut self, symbols: &Symbols, data: &Data, arguments: &[Sort], provenance: Provenance) {
         self.words(symbols, data, arguments);
+        self.wide_ranges(symbols, data, arguments, provenance);
         let terms = &mut self.terms;
         let variables: Vec<_> = arguments.iter().map(|sort| terms.variable("i", *sort)).collect();
         let at: Vec<Term> = variables.iter().map(|v| terms.var(*v)).collect();
@@ -194,7 +199,7 @@ impl<'a> World<'a> {
             Some(fun) => *fun,
             None => {
                 let fun = self.terms.declare(name, &[], sort, Role::State);
-                self.ranges(&Symbols::Scalar(fun), &Data::Nat, &[]);
+                self.ranges(&Symbols::Scalar(fun), &Data::Nat, &[], Provenance::Trusted);
                 self.numbers.insert(name, fun);
                 fun
             }
@@ -226,7 +231,7 @@ impl<'a> World<'a> {
             let of = Declared { arguments: &[Sort::Process], role: Role::Primed };
             let sort = self.abstracted(&self.algorithm.source.state);
             let symbols = Symbols::declare(&mut self.terms, ("", &prime), &sort, of);
-            self.ranges(&symbols, &sort, of.arguments);
+            self.ranges(&symbols, &sort, of.arguments, Provenance::State);
             self.copies.push(symbols);
         }
         Ok(self.copies[copy].clone())
@@ -267,7 +272,7 @@ impl<'a> World<'a> {
                 sort => {
                     let sort = Data::Option(Box::new(self.abstracted(sort)));
                     let symbols = Symbols::declare(&mut self.terms, ("request", &prime), &sort, of);
-                    self.ranges(&symbols, &sort, of.arguments);
+                    self.ranges(&symbols, &sort, of.arguments, Provenance::Trusted);
                     Some(symbols)
                 }
             };

@@ -3,8 +3,11 @@
 //!
 //! If the prover and the program agree on the step, the counterexample applies to the program and not only to its translation.
 
+mod overflow;
+
 use super::numbered::numbered;
 use super::read::{Reader, has_symbols};
+use super::scale::Scale;
 use crate::condition::{Condition, Problem};
 use crate::finite::evaluate::holds;
 use crate::finite::{Element, Model};
@@ -43,6 +46,9 @@ pub fn replay(problem: &Problem, machine: &dyn Machine, condition: &Condition, m
 pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condition, model: &Model, timeout: Duration) -> Replay {
     // A round that changes nothing, or nothing else, has one of the two.
     let rounds: BTreeSet<String> = condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
+    let scale = Scale::of(&problem.terms, model);
+    let overflows = scale.and_then(|_| overflow::place(&condition.name));
+    let rounds: BTreeSet<String> = overflows.map_or(rounds, |(round, _)| BTreeSet::from([round.to_string()]));
     let [round] = rounds.iter().collect::<Vec<_>>()[..] else {
         return Replay::Not(if rounds.is_empty() { "it shows no round".into() } else { "it shows several rounds".into() });
     };
@@ -56,11 +62,21 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
         Err(error) => return Replay::Not(error.to_string()),
     };
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
-    let replayed = limit::within(limits(timeout, Duration::ZERO), || match (Step { reader, machine, k, has_requests }).replay() {
+    let step = Step { reader, machine, k, has_requests, scale };
+    let replay = |before: &[Datum], moment: Moments<'_, '_>| match overflows {
+        Some((_, function)) => step.overflow(function, before, moment),
+        None => step.replay(before, moment),
+    };
+    let replayed = limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(&replay) {
         Ok(Replay::Different(_)) if names_no_process(problem, model, round) => Err("the id in `Pid::new` is out of range".into()),
         replayed => replayed,
     });
     replayed.unwrap_or_else(|exceeded| Err(exceeded.to_string())).unwrap_or_else(Replay::Not)
+}
+
+/// Whether the counterexample shows a process that overflows on a forged number. [`Replay::Same`] then means that the program does.
+pub fn is_forged_overflow(problem: &Problem, condition: &Condition, model: &Model) -> bool {
+    Scale::of(&problem.terms, model).is_some() && overflow::place(&condition.name).is_some()
 }
 
 /// Whether some `Pid::new` of the round may get a number that no process has. The formulas then continue with any process.
@@ -76,15 +92,20 @@ struct Step<'a> {
     /// The round's place in the phase.
     k: usize,
     has_requests: bool,
+    scale: Option<Scale>,
 }
 
+/// The context of each process in the round.
+type Moments<'f, 'm> = &'f dyn Fn(Pid) -> Moment<'m>;
+
 impl Step<'_> {
-    fn replay(&self) -> Result<Replay, String> {
+    /// Calls `replay` with the states before the round.
+    fn in_first_state(&self, replay: &dyn Fn(&[Datum], Moments<'_, '_>) -> Result<Replay, String>) -> Result<Replay, String> {
         let algorithm = self.machine.algorithm();
         let n = self.reader.model.n as usize;
         let (phase, round) = self.when();
         let stem = if matches!(algorithm.parameters, Sort::Struct(..)) { "" } else { "parameters" };
-        let parameters = parsed(&self.reader.text(stem, "", &algorithm.parameters, &[]), &algorithm.parameters)?;
+        let parameters = self.parsed(&self.reader.text(stem, "", &algorithm.parameters, &[]), &algorithm.parameters)?;
         let coordinator = match self.reader.element("coord", &[Element::Number(phase as i64)]) {
             Some(Element::Member(p)) => Pid::new(*p as usize),
             _ => self.machine.coordinator(Phase::new(phase), n, &parameters).map_err(|e| e.to_string())?,
@@ -96,7 +117,22 @@ impl Step<'_> {
             Moment { id, n, round, phase, coordinator, parameters: &parameters, coin, request: requests[id.index()].as_ref(), drew }
         };
         let before: Vec<Datum> = Pid::all(n).map(|p| self.state(p)).collect::<Result<_, _>>()?;
-        for p in Pid::all(n) {
+        replay(&before, &moment)
+    }
+    fn messages(&self, p: Pid, before: &[Datum], moment: Moments<'_, '_>) -> Result<Vec<(Pid, Datum)>, String> {
+        let mut messages = vec![];
+        for q in Pid::all(before.len()).filter(|q| self.hears(p, *q)) {
+            if self.reader.is_forged(q.index() as u32, p.index() as u32) {
+                messages.push((q, self.forged(q, p)?));
+                continue;
+            }
+            let sent = self.machine.send(self.k, &before[q.index()], &moment(q)).map_err(|e| format!("{p} is stuck: {e}"))?;
+            messages.extend(sent.message_to(p).map(|m| (q, m.clone())));
+        }
+        Ok(messages)
+    }
+    fn replay(&self, before: &[Datum], moment: Moments<'_, '_>) -> Result<Replay, String> {
+        for p in Pid::all(before.len()) {
             if self.reader.is_faulty(p) {
                 continue;
             }
@@ -108,15 +144,7 @@ impl Step<'_> {
                 }
                 continue;
             }
-            let mut messages = vec![];
-            for q in Pid::all(n).filter(|q| self.hears(p, *q)) {
-                if self.reader.is_forged(q.index() as u32, p.index() as u32) {
-                    messages.push((q, self.forged(q, p)?));
-                    continue;
-                }
-                let sent = self.machine.send(self.k, &before[q.index()], &moment(q)).map_err(stuck)?;
-                messages.extend(sent.message_to(p).map(|m| (q, m.clone())));
-            }
+            let messages = self.messages(p, before, moment)?;
             let (mut script, mut tried, mut last) = (Some(vec![]), 0, None);
             while let Some(taken) = script {
                 limit::check_time();
@@ -149,9 +177,13 @@ impl Step<'_> {
         let phase = number("phase").or_else(|| number("round").map(|round| round / rounds)).unwrap_or(0);
         (phase, number("round").unwrap_or(phase * rounds + self.k))
     }
+    fn parsed(&self, text: &str, sort: &Sort) -> Result<Datum, String> {
+        let text = self.scale.map_or_else(|| text.to_string(), |scale| scale.text(text));
+        Datum::parse(&text, sort).map_err(|e| format!("`{text}` is not a value of the program: {e}"))
+    }
     fn state(&self, p: Pid) -> Result<Datum, String> {
         let sort = &self.machine.algorithm().state;
-        parsed(&self.reader.text("", "", sort, &[at(p)]), sort)
+        self.parsed(&self.reader.text("", "", sort, &[at(p)]), sort)
     }
     fn request(&self, p: Pid) -> Result<Option<Datum>, String> {
         if !self.has_requests {
@@ -164,7 +196,7 @@ impl Step<'_> {
         if let Some(name) = Reader::symbols("request", &sort).into_iter().find(is_other) {
             return Err(format!("a field and a part of the request are both called `{name}`"));
         }
-        Ok(match parsed(&self.reader.text("request", "", &sort, &[at(p)]), &sort)? {
+        Ok(match self.parsed(&self.reader.text("request", "", &sort, &[at(p)]), &sort)? {
             Datum::Option(request) => request.as_deref().cloned(),
             _ => None,
         })
@@ -174,7 +206,7 @@ impl Step<'_> {
     }
     fn forged(&self, q: Pid, p: Pid) -> Result<Datum, String> {
         let round = &self.machine.algorithm().rounds[self.k];
-        parsed(&self.reader.text(&format!("{}_forged", round.name), "", &round.message, &[at(q), at(p)]), &round.message)
+        self.parsed(&self.reader.text(&format!("{}_forged", round.name), "", &round.message, &[at(q), at(p)]), &round.message)
     }
     /// The first field in which a state is not what the model says of the state after the round. Of a field that is not mentioned
     /// there, it says nothing.
@@ -184,7 +216,7 @@ impl Step<'_> {
                 Reader::symbols(field.name, &field.sort).iter().any(|name| self.reader.symbol(&format!("{name}_")).is_some());
             let Some(found) = after.field(field.name).filter(|_| is_mentioned) else { continue };
             let said = self.reader.text(field.name, "_", &field.sort, &[at(p)]);
-            if parsed(&said, &field.sort)? != *found {
+            if self.parsed(&said, &field.sort)? != *found {
                 return Ok(Some(format!("{p} has {}: {found}, not {said}", field.name)));
             }
         }
@@ -194,8 +226,4 @@ impl Step<'_> {
 
 fn at(p: Pid) -> Element {
     Element::Member(p.index() as u32)
-}
-
-fn parsed(text: &str, sort: &Sort) -> Result<Datum, String> {
-    Datum::parse(text, sort).map_err(|e| format!("`{text}` is not a value of the program: {e}"))
 }

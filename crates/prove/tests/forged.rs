@@ -1,0 +1,121 @@
+//! Arithmetic on numbers that can come from a forged message has range conditions, and their counterexamples overflow in the program.
+
+use super::translation::read_source;
+use heardof_core::Interpreted;
+use heardof_prove::crosscheck::{Options, cross_check};
+use heardof_prove::lower::lower_within;
+use heardof_prove::prove::{Settings, Verdict, prove};
+use heardof_prove::refutation::{Replay, replay};
+use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
+use std::time::Duration;
+
+const SOURCE: &str = "
+use heardof::prelude::*;
+use std::collections::BTreeMap;
+
+#[derive(State)]
+pub struct Node { pub own: usize, pub kept: KEPT }
+
+#[derive(Data)]
+pub enum Note { Empty, Sized(u64) }
+
+#[pure]
+pub fn next(k: usize) -> usize { k + 1 }
+
+#[process]
+impl Process for Node {
+    type Input = Node;
+    type Rounds = (Step,);
+    fn init(input: Node, _ctx: &Context) -> Self { input }
+    fn faults(_: &()) -> Faults { FAULTS }
+}
+
+pub struct Step;
+
+#[round]
+impl Round<Node> for Step {
+    type Message = KEPT;
+    fn send(p: &Node, _ctx: &Context) -> Outbox<KEPT> { broadcast(p.kept.clone()) }
+    fn update(p: &mut Node, mailbox: &Mailbox<KEPT>, ctx: &Context) { UPDATE }
+}
+
+#[spec]
+impl Node {}
+";
+
+const BYZANTINE: &str = "Faults::Byzantine { at_most: 1 }";
+
+/// A sign for each condition on a sum, a product or a difference: `+` is proved, `-` is refuted by numbers on which the program overflows.
+fn verdicts(faults: &str, kept: &str, update: &str) -> String {
+    let update = update.replace("RECEIVE", "if let Some(m) = mailbox.from(ctx.coordinator())");
+    let machine = Interpreted::new(read_source(&SOURCE.replace("FAULTS", faults).replace("KEPT", kept).replace("UPDATE", &update)));
+    let lowering = lower_within(heardof_core::Machine::algorithm(&machine), Duration::MAX);
+    let mut problem = lowering.problem.clone();
+    assert_eq!(problem.uncovered, Vec::<String>::new(), "{update}");
+    cross_check(&lowering, &machine, &Options::default().runs(6)).unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
+    problem.conditions.retain(|condition| [":add@", ":mul@", ":sub@"].iter().any(|what| condition.name.contains(what)));
+    let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(10), threads: 1 };
+    let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
+    let signs = proofs.iter().zip(&problem.conditions).map(|(proof, condition)| match &proof.verdict {
+        Verdict::Proved(_) => "+".into(),
+        Verdict::Refuted(model) => match replay(&problem, &machine, condition, model) {
+            Replay::Same => "-".into(),
+            other => format!("{other:?} in {}", model.show(&problem.terms)),
+        },
+        Verdict::Unknown(why) => why.clone(),
+    });
+    signs.collect()
+}
+
+fn assert_verdicts(faults: &str, cases: &[[&str; 3]]) {
+    if let Err(error) = locate(&Choice::Z3) {
+        return not_tested(error);
+    }
+    let found = cases.iter().map(|case| (case, verdicts(faults, case[0], case[1])));
+    let wrong: Vec<_> = found.filter(|(case, found)| case[2] != found).collect();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+#[rustfmt::skip]
+fn forged_numbers_overflow_wherever_they_get() {
+    assert_verdicts(BYZANTINE, &[
+        ["u64", "if mailbox.all(|m| *m + 1 > *m) { p.own = 0; }", "-"],
+        ["usize", "RECEIVE { p.own = 3 * *m; }", "-"],
+        ["i64", "RECEIVE { p.kept = *m - 1; }", "-+"],
+        ["Phase", "RECEIVE { p.kept = Phase::new(m.number() + 1); }", "-"],
+        ["usize", "p.own = next(p.kept); RECEIVE { p.kept = *m; }", "-"],
+        ["Option<(bool, u64)>", "if let Some((_, x)) = p.kept && x + 2 > 5 { p.own = 0; } RECEIVE { p.kept = *m; }", "-"],
+        ["Note", "RECEIVE { if let Note::Sized(k) = m { p.kept = Note::Sized(k + k); } }", "-"],
+        ["Vec<usize>", "RECEIVE { p.own = m.last().map_or(0, |k| k + 1); }", "-"],
+        ["Set<u64>", "if p.kept.any(|k| k + 1 == 3) { p.own = 0; } RECEIVE { p.kept = p.kept.union(m); }", "-"],
+        ["BTreeMap<Pid, usize>", "RECEIVE { p.own = m.get(&ctx.id()).map_or(0, |k| k + 1); }", "-"],
+        ["usize", "let mut k = 0; for m in mailbox.values() { k = k.max(*m); } p.own = k + 1;", "-"],
+        ["usize", "RECEIVE { let mut k = *m; for _ in mailbox.values() { k += 1; } p.kept = k; }", "-"],
+    ]);
+    assert_verdicts("Faults::Value { at_most: 1 }", &[["usize", "p.own = mailbox.max().map_or(0, |m| m + 1);", "-"]]);
+}
+
+#[test]
+#[rustfmt::skip]
+fn guarded_numbers_do_not_overflow() {
+    assert_verdicts(BYZANTINE, &[
+        ["u32", "RECEIVE { p.own = 1000 * (*m as usize); }", "+"],
+        ["u64", "RECEIVE { if *m < 1000 { p.kept = 1000 * *m; } }", "+"],
+        ["usize", "RECEIVE { if *m <= p.own { p.kept = *m + ctx.n() + mailbox.len(); } }", "++"],
+        ["Phase", "RECEIVE { if *m <= ctx.phase() { p.own = m.number() + 1; } }", "+"],
+        ["u64", "RECEIVE { if p.kept < *m { p.kept += 1; } else { p.kept = *m / 2 + p.kept / 2; } }", "++"],
+    ]);
+}
+
+#[test]
+#[rustfmt::skip]
+fn other_numbers_have_no_range_conditions() {
+    assert_verdicts(BYZANTINE, &[
+        ["usize", "if mailbox.count(|m| *m > p.own) + 1 > ctx.n() { p.own = next(p.own); } RECEIVE { p.kept = *m; }", ""],
+        ["Vec<u64>", "RECEIVE { p.own = m.len() + 1; }", ""],
+        ["(usize, usize)", "RECEIVE { p.kept = (m.0, p.kept.1 + 1); }", ""],
+    ]);
+    assert_verdicts("Faults::Benign", &[["u64", "RECEIVE { p.kept = *m + 1; }", ""]]);
+}
