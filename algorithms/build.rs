@@ -2,7 +2,7 @@
 //!
 //! A patch is what `diff -U1` prints. In the variant the type is called like the patch:
 //! `last_voting_no_majority.patch` makes `LastVotingNoMajority` of `LastVoting`. The lines above the patch are items, such as `WHY`,
-//! that the module has besides that text.
+//! that the module has besides that text. A wrong algorithm whose right version is not in the catalogue is a Rust file in the same folder.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -15,6 +15,10 @@ fn main() {
     texts.retain(|(name, _)| name != "lib" && !source.join(name).is_dir());
     for folder in ["newcomer", "published"] {
         let mut modules = String::new();
+        for (name, path) in files(&source.join(folder), "rs") {
+            modules += &format!("#[path = {path:?}]\npub mod {name};\npub use {name}::{};\n", type_of(&name));
+            texts.push((format!("{folder}/{name}"), path));
+        }
         for (name, patch) in files(&source.join(folder), "patch") {
             let content = read(&patch);
             let (items, changes) = content.split_at(content.find("--- ").unwrap_or(0));
@@ -40,7 +44,8 @@ fn variant(source: &Path, name: &str, patch: &str) -> Result<String, String> {
     let original = patch.lines().next().and_then(|line| line.strip_prefix("--- ")).ok_or("no line names the original")?;
     let patch = diffy::Patch::from_str(patch).map_err(|error| error.to_string())?;
     let text = diffy::apply(&read(&source.join(original)), &patch).map_err(|error| format!("does not fit {original} any more: {error}"))?;
-    Ok(renamed(&text, &type_of(original.trim_end_matches(".rs")), &type_of(name)))
+    let file = original.rsplit('/').next().unwrap_or(original);
+    Ok(renamed(&text, &type_of(file.trim_end_matches(".rs")), &type_of(name)))
 }
 
 /// The text with another name for its type. Comments keep the old name, and what stands behind `::` is something else that has it.

@@ -96,6 +96,8 @@ const PUBLISHED: &[Text] = &[
     wrong!("ben_or_two_votes", published::ben_or_two_votes),
     wrong!("byzantine_ben_or_lemma8", published::byzantine_ben_or_lemma_8),
     wrong!("hotstuff_unchecked_step", published::hotstuff_unchecked_step),
+    wrong!("ibft_deadlock", published::ibft_deadlock),
+    wrong!("ibft_small_quorum", published::ibft_small_quorum),
     wrong!("k_set_flood_min_early", published::k_set_flood_min_early),
     wrong!("kafka_high_watermark", published::kafka_high_watermark),
     wrong!("last_voting_any_value", published::last_voting_any_value),
@@ -118,6 +120,7 @@ const PUBLISHED: &[Text] = &[
     wrong!("tendermint_stale_polka", published::tendermint_stale_polka),
     wrong!("two_phase_commit_published", published::two_phase_commit_published),
     wrong!("two_phase_commit_timeout", published::two_phase_commit_timeout),
+    wrong!("zyzzyva", published::zyzzyva),
 ];
 
 /// The mistakes of newcomers.

@@ -7,10 +7,11 @@ mod causes;
 
 pub use causes::{Causes, Message, RoundCauses};
 
+use crate::fault::signed::knowledge;
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
-use crate::step::{Draw, Draws, Situation, Stepper, Viewed, sort_free};
+use crate::step::{Obstacle, Draw, Draws, Situation, Stepper, Viewed, sort_free};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Map, Phase, Pid, Set};
@@ -151,10 +152,12 @@ impl<'a> Scene<'a> {
 
     /// The messages that `p` receives, by sender.
     fn heard(&self, p: Pid) -> Result<Vec<(Pid, Datum)>, String> {
-        let mut messages = vec![];
+        let knowledge = knowledge(self.machine, &self.run.parameters, self.before, &self.run.byzantine);
+        let (mut messages, sort) = (vec![], &self.machine.algorithm().rounds[self.position()].message);
         for q in self.round.heard[p.index()].iter().copied() {
             let message = match self.round.forged[p.index()].get(&q) {
-                Some(forged) => Some(forged.clone()),
+                Some(forged) if knowledge.admits(sort, forged) => Some(forged.clone()),
+                Some(forged) => return Err(format!("round {}: {q} lacks a signature for {forged}", self.round.number)),
                 None if self.run.byzantine.contains(&q) => {
                     return Err(format!("round {}: the message from Byzantine {q} to {p} is missing", self.round.number));
                 }
@@ -213,7 +216,10 @@ impl Stepper<'_> {
     ) -> Result<Option<Concrete>, Stuck> {
         let mut way = 0;
         loop {
-            let (s, ways) = self.situation(row, way).map_err(|at| at.why)?;
+            let (s, ways) = self.situation(row, way).map_err(|obstacle| match obstacle {
+                Obstacle::Stuck(at) => at.why,
+                Obstacle::Forgeries(_) => Stuck::Sort("a state of the run has too many forged messages".into()),
+            })?;
             let found = self.concrete_in(&s, row, firsts, rule, target, exact, good)?;
             way += 1;
             if found.is_some() || way == ways {

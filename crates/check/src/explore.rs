@@ -108,6 +108,8 @@ pub enum Halt {
     Assignments(u128),
     /// A state with too many successors.
     Successors,
+    /// A state has at least this many forged messages or mailboxes with valid signatures, which are too many.
+    Forgeries(u128),
     /// A signal of the stepper was set.
     Interrupted(Limit),
     /// A specification function is stuck.
@@ -128,6 +130,7 @@ impl Halt {
             Trouble::Stuck(at) => Ok(at),
             Trouble::TooLarge { assignments } => Err(Halt::Assignments(assignments)),
             Trouble::Successors => Err(Halt::Successors),
+            Trouble::Forgeries(count) => Err(Halt::Forgeries(count)),
         }
     }
 }

@@ -6,7 +6,7 @@
 //! inputs; counts up to n; all process ids; the phases explored; every variant and combination of them), and whatever else the receiver
 //! is sent in this round. Types that are not enumerated (strings, maps) leave only the latter. An altered message differs from what
 //! was sent, and one may be made up where nothing was sent. Where a process calculates with a received number, each of these messages is
-//! also forged with the ends of that number's type (`extremes`).
+//! also forged with the ends of that number's type (`extremes`). A message with signatures is forged only if they are valid (`signed`).
 //!
 //! Worked example: A(T, E, 1) with three processes that send 0, 0 and 1. A process that hears all three has the mailbox {0, 0, 1} as sent,
 //! and {1, 0, 1}, {0, 1, 1}, {0, 0, 0} with one message altered: three distinct ones, as the senders do not matter.
@@ -15,15 +15,18 @@
 //! Section 2.
 
 pub(crate) mod extremes;
+pub(crate) mod signed;
 
 use crate::error::CheckError;
 use crate::limits::{MAX_SUCCESSORS, too_many};
+use crate::predicate::set_of;
 use crate::text::Facts;
 use heardof_core::datum::{Bounds, EnumerationError};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::Subject;
 use heardof_core::{Datum, Faults, Machine, Pid, Set, Sort};
+use signed::{Forger, TooMany};
 
 /// The most forgeries of a round that are enumerated.
 pub const FORGERIES_LIMIT: usize = 64;
@@ -35,7 +38,8 @@ pub struct Fault {
     pub alter: usize,
     /// The processes that do not follow the text, as a mask.
     pub byzantine: u64,
-    /// For each round of the phase: the values that forged messages are drawn from, besides what the receiver is sent.
+    /// For each round of the phase: the values that forged messages are drawn from, besides what the receiver is sent. Of messages with
+    /// signatures these are the ones that need no signature of a correct process; each state adds the others that are valid in it.
     pub forgeries: Vec<Vec<Datum>>,
 }
 
@@ -53,11 +57,16 @@ impl Fault {
 /// there is one choice.
 pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: &Bounds, apart: u64) -> Result<Vec<Fault>, CheckError> {
     let stuck = |why| CheckError::Stuck { function: "faults".into(), why };
-    let forgeries = |senders: usize| forgeries(machine.algorithm(), facts, bounds, senders);
     let n = bounds.n;
+    let forgeries = |senders: usize, byzantine: u64| {
+        // These states have no keys: no correct process has signed.
+        let (states, byzantine) = (vec![Datum::Unit; n], set_of(byzantine));
+        let forger = Forger { knowledge: signed::knowledge(machine, parameters, &states, &byzantine), byzantine: &byzantine, bounds };
+        forgeries(machine.algorithm(), facts, &forger, senders)
+    };
     match machine.faults(parameters).map_err(stuck)? {
         Faults::Benign | Faults::Value { at_most: 0 } => Ok(vec![Fault::default()]),
-        Faults::Value { at_most } => Ok(vec![Fault { alter: at_most.min(n), byzantine: 0, forgeries: forgeries(at_most.min(n))? }]),
+        Faults::Value { at_most } => Ok(vec![Fault { alter: at_most.min(n), byzantine: 0, forgeries: forgeries(at_most.min(n), 0)? }]),
         Faults::Byzantine { at_most } => {
             let told = if facts.asymmetric.is_some() { (1 << n) - 1 } else { apart };
             let free: Vec<usize> = (0..n).filter(|p| told >> p & 1 == 0).collect();
@@ -67,7 +76,7 @@ pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: 
                     let byzantine = free[free.len() - others..].iter().fold(named, |set, p| set | 1 << p);
                     // Of a system without a process that follows the text nothing is said.
                     if byzantine != 0 && byzantine.count_ones() < n as u32 {
-                        all.push(Fault { alter: 0, byzantine, forgeries: forgeries(byzantine.count_ones() as usize)? });
+                        all.push(Fault { alter: 0, byzantine, forgeries: forgeries(byzantine.count_ones() as usize, byzantine)? });
                     }
                 }
             }
@@ -100,10 +109,20 @@ pub fn possible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<b
 }
 
 /// The forgeries of each round, if the messages of so many `senders` may be forged at once.
-fn forgeries(a: &Algorithm, facts: &Facts, bounds: &Bounds, senders: usize) -> Result<Vec<Vec<Datum>>, CheckError> {
+fn forgeries(a: &Algorithm, facts: &Facts, forger: &Forger<'_>, senders: usize) -> Result<Vec<Vec<Datum>>, CheckError> {
+    let bounds = forger.bounds;
     let of = |(k, round): (usize, &heardof_core::ir::Round)| {
         let what = || format!("forged messages of round {} with n = {}", round.name, bounds.n);
-        let values = match round.message.try_enumerate(bounds, FORGERIES_LIMIT) {
+        let enumerated = if round.message.has_signatures() {
+            match forger.values(&round.message) {
+                Ok(values) if values.len() <= FORGERIES_LIMIT => Ok(values),
+                Ok(values) => Err(EnumerationError::TooMany { count: values.len() as u128 }),
+                Err(TooMany(count)) => Err(EnumerationError::TooMany { count }),
+            }
+        } else {
+            round.message.try_enumerate(bounds, FORGERIES_LIMIT)
+        };
+        let values = match enumerated {
             Ok(values) => values,
             // Strings and maps are not forged; the other variants of such a message are.
             Err(EnumerationError::Unsupported) if size(&round.message, bounds) <= FORGERIES_LIMIT as u128 => {
@@ -114,7 +133,7 @@ fn forgeries(a: &Algorithm, facts: &Facts, bounds: &Bounds, senders: usize) -> R
                 return Err(too_many(what(), count, &format!("values of {}", round.message), FORGERIES_LIMIT));
             }
         };
-        let values = extremes::added(values, &round.message, facts.extreme_sorts(k));
+        let values = forger.with_extremes(values, &round.message, facts.extreme_sorts(k));
         match (values.len() as u128).saturating_pow(senders as u32) {
             mailboxes if mailboxes > MAX_SUCCESSORS as u128 => Err(too_many(what(), mailboxes, "mailboxes", MAX_SUCCESSORS)),
             _ => Ok(values),
@@ -138,6 +157,9 @@ pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
         let mut names: Vec<String> = values.iter().take(SHOWN).map(Datum::to_string).collect();
         if values.len() > SHOWN {
             names.push(format!(".. ({} values)", values.len()));
+        }
+        if round.message.has_signatures() {
+            names = vec![format!("each {} whose signatures are valid", round.message)];
         }
         if !names.is_empty() && round.message.has_text_or_map() {
             names.push("but no string or map".into());

@@ -15,7 +15,7 @@ use crate::hash::FastMap;
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
-use crate::step::{Choice, Draws, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
+use crate::step::{Choice, Draws, Obstacle, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free, subsets};
 use crate::work;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
@@ -68,6 +68,17 @@ pub enum Trouble {
     },
     /// More than [`MAX_SUCCESSORS`] successors.
     Successors,
+    /// At least this many forged messages or mailboxes with valid signatures, which are too many.
+    Forgeries(u128),
+}
+
+impl From<Obstacle> for Trouble {
+    fn from(obstacle: Obstacle) -> Self {
+        match obstacle {
+            Obstacle::Stuck(at) => Trouble::Stuck(at),
+            Obstacle::Forgeries(count) => Trouble::Forgeries(count),
+        }
+    }
 }
 
 impl From<StuckAt> for Trouble {

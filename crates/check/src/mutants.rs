@@ -30,7 +30,8 @@ pub use surface::with_references;
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
-use heardof_core::typed::{Builtin, Effects, FunctionOp, Resolution};
+use heardof_core::signatures;
+use heardof_core::typed::{Builtin, Effects, FunctionOp, Resolution, Typed};
 use operators::{Change, Role, propose};
 use scope::{Part, Scope};
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +88,10 @@ fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, Strin
         parts.push((Part::Update(k), format!("{}.update", round.name)));
     }
     let helpers = called(algorithm, resolution, parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect());
-    parts.extend(helpers.into_iter().map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
+    // The library of signatures is a part of the model, not of the algorithm.
+    let types = || algorithm.rounds.iter().map(|round| &round.message).chain([&algorithm.state]);
+    let helpers = helpers.into_iter().filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()));
+    parts.extend(helpers.map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
     parts
 }
 
@@ -128,6 +132,11 @@ fn function_mut(algorithm: &mut Algorithm, part: Part) -> Option<&mut Function> 
         Part::Update(k) => Some(&mut algorithm.rounds[k].update),
         Part::Helper(k) => Some(&mut algorithm.functions[k]),
     }
+}
+
+/// Whether a mutant copies or replaces a signing key, which the language forbids.
+fn misuses_key(mutant: &Algorithm) -> bool {
+    mutant.state.has_signatures() && Typed::new(mutant).is_err()
 }
 
 /// The text of an expression without places.
@@ -290,7 +299,7 @@ impl Collector<'_> {
             node.node = site.change.new.clone();
         }
         let key = (label.to_string(), plain(body));
-        if self.seen.contains(&key) || infer(&mut algorithm).is_err() {
+        if self.seen.contains(&key) || infer(&mut algorithm).is_err() || misuses_key(&algorithm) {
             return;
         }
         self.seen.insert(key);

@@ -474,6 +474,11 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
             size: format!("more than {MAX_SUCCESSORS} successors of a single state"),
             advice: "lower -n or --values".into(),
         },
+        Halt::Forgeries(count) => CheckError::TooLarge {
+            what,
+            size: format!("{count} or more ways to forge messages with the signatures of a single state"),
+            advice: "lower -n, --values or --phases".into(),
+        },
         Halt::Interrupted(limit) => CheckError::TooLarge { what, size: format!("the {limit} was reached"), advice: "raise it".into() },
         Halt::Spec(spec, why) => CheckError::Stuck { function: a.specs[spec].name.clone(), why },
         Halt::Function(function, why) => CheckError::Stuck { function: function.into(), why },

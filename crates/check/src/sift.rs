@@ -52,8 +52,8 @@ pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor
     if all.is_empty() {
         return Err(CheckError::NoParameters { n: *sizes.end() });
     }
-    for Case { size: Size { n, parameters, phases, fault, requests }, inputs } in all {
-        let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, requests: &requests };
+    for Case { size: Size { n, parameters, phases, fault, bounds, requests }, inputs } in all {
+        let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, bounds: &bounds, requests: &requests };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(&text);
         stepper.signals = monitor.signals;

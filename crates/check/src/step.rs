@@ -16,12 +16,14 @@ mod forged;
 mod outcomes;
 mod ready;
 mod shapes;
+mod signed;
 mod situation;
 
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
 pub use shapes::{Combinations, Shaped, Shapes};
-pub use situation::{Situation, Viewed};
+pub use signed::SignedForgeries;
+use situation::{Obstacle, Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
@@ -34,7 +36,8 @@ use crate::text::Facts;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck};
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Effects, Function, Round};
-use heardof_core::{Datum, Phase, Pid, Program};
+use heardof_core::{Bounds, Datum, Phase, Pid, Program};
+use signed::SignedForgeries;
 use situation::Situations;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -56,6 +59,8 @@ pub struct Setting<'m> {
     pub phases: usize,
     /// What may be forged.
     pub fault: &'m Fault,
+    /// The ranges of the values in forged messages.
+    pub bounds: &'m Bounds,
     /// What the application may ask a process for; nothing where no process looks at that.
     pub requests: &'m [Datum],
 }
@@ -85,6 +90,7 @@ pub struct Stepper<'m> {
     pub messages: Interner<Datum>,
     /// Forged messages as numbers + 1, for each round of the phase; empty until they are first asked for.
     pub forgeries: Vec<Vec<u32>>,
+    signed: SignedForgeries,
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
     situations: Situations,
@@ -107,6 +113,7 @@ impl<'m> Stepper<'m> {
     /// Nothing remembered yet.
     pub fn new(set: Setting<'m>) -> Self {
         let rounds = set.machine.algorithm().rounds.len();
+        let signed = SignedForgeries::new(&set);
         Stepper {
             set,
             rounds,
@@ -117,7 +124,8 @@ impl<'m> Stepper<'m> {
             forgeries: vec![],
             procs: Interner::default(),
             halted: vec![],
-            situations: Situations::new(set.n + 2),
+            situations: Situations::new(set.n + 2 + usize::from(!signed.rounds.is_empty())),
+            signed,
             updates: FastMap::default(),
             by_messages: FastMap::default(),
             by_inbox: FastMap::default(),

@@ -89,7 +89,6 @@ fn forged_numbers_overflow_wherever_they_get() {
         ["Option<(bool, u64)>", "if let Some((_, x)) = p.kept && x + 2 > 5 { p.own = 0; } RECEIVE { p.kept = *m; }", "-"],
         ["Note", "RECEIVE { if let Note::Sized(k) = m { p.kept = Note::Sized(k + k); } }", "-"],
         ["Vec<usize>", "RECEIVE { p.own = m.last().map_or(0, |k| k + 1); }", "-"],
-        ["Set<u64>", "if p.kept.any(|k| k + 1 == 3) { p.own = 0; } RECEIVE { p.kept = p.kept.union(m); }", "-"],
         ["BTreeMap<Pid, usize>", "RECEIVE { p.own = m.get(&ctx.id()).map_or(0, |k| k + 1); }", "-"],
         ["usize", "let mut k = 0; for m in mailbox.values() { k = k.max(*m); } p.own = k + 1;", "-"],
         ["usize", "RECEIVE { let mut k = *m; for _ in mailbox.values() { k += 1; } p.kept = k; }", "-"],
@@ -101,6 +100,7 @@ fn forged_numbers_overflow_wherever_they_get() {
 #[rustfmt::skip]
 fn guarded_numbers_do_not_overflow() {
     assert_verdicts(BYZANTINE, &[
+        ["Set<u64>", "if p.kept.any(|k| *k < 9 && k + 1 == 3) { p.own = 0; } RECEIVE { p.kept = p.kept.union(m); }", "+"],
         ["u32", "RECEIVE { p.own = 1000 * (*m as usize); }", "+"],
         ["u64", "RECEIVE { if *m < 1000 { p.kept = 1000 * *m; } }", "+"],
         ["usize", "RECEIVE { if *m <= p.own { p.kept = *m + ctx.n() + mailbox.len(); } }", "++"],

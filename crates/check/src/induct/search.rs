@@ -89,7 +89,8 @@ pub(super) fn search(
 ) -> Result<Searched, CheckError> {
     let a = machine.algorithm();
     let Task { n, parameters, phase, fault, requests, .. } = task;
-    let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, requests };
+    let bounds = &Bounds { n: *n, values: task.values, phases: task.phases, nat: *n };
+    let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, bounds, requests };
     let mut stepper = Stepper::new(set);
     stepper.signals = signals;
     let mut judge = Judge::new(text);
@@ -328,7 +329,7 @@ impl Search<'_, '_> {
     /// A state all of whose processes fit: if the rest of the invariants holds too, it takes every step.
     fn complete(&mut self, row: &[u32]) -> Result<(), CheckError> {
         let now = self.now.clone();
-        if !self.whole(&now, row)? {
+        if !self.stepper.holds_valid_signatures(row) || !self.whole(&now, row)? {
             return Ok(());
         }
         self.figures.states += 1;

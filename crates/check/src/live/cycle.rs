@@ -158,6 +158,7 @@ mod tests {
             parameters: &parameters,
             phases: 2,
             fault: &fault,
+            bounds: &crate::Options::default().bounds(3, 2),
             requests: &[],
         };
         let mut stepper = Stepper::new(set);

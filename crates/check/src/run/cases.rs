@@ -7,7 +7,7 @@ use crate::fault::{Fault, faults};
 use crate::inputs::{Inputs, within_limit};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::text::Facts;
-use heardof_core::{Datum, Machine};
+use heardof_core::{Bounds, Datum, Machine};
 
 /// A system to explore.
 #[derive(Clone)]
@@ -16,6 +16,8 @@ pub(crate) struct Size {
     pub(crate) parameters: Datum,
     pub(crate) phases: usize,
     pub(crate) fault: Fault,
+    /// The ranges of the values in forged messages.
+    pub(crate) bounds: Bounds,
     pub(crate) requests: Vec<Datum>,
 }
 
@@ -50,7 +52,7 @@ pub(crate) fn systems(
     let phases = options.phases(machine.algorithm(), n);
     let (bounds, apart) = (options.bounds(n, phases), apart(machine, facts, n, parameters, phases)?);
     let requests = requests(machine.algorithm(), facts, &bounds)?;
-    let size = |fault| Size { n, parameters: parameters.clone(), phases, fault, requests: requests.clone() };
+    let size = |fault| Size { n, parameters: parameters.clone(), phases, fault, bounds: bounds.clone(), requests: requests.clone() };
     Ok(faults(machine, facts, parameters, &bounds, apart)?.into_iter().map(size).collect())
 }
 

@@ -48,15 +48,15 @@ impl Stepper<'_> {
             let number = |values: &Vec<Datum>| values.iter().map(|m| messages.number(m.clone()) + 1).collect();
             self.forgeries = self.set.fault.forgeries.iter().map(number).collect();
         }
-        let mut all = self.forgeries[k].clone();
+        let mut all = s.signed_forgeries.map_or_else(|| self.forgeries[k].clone(), |list| self.signed.lists.value(list).to_vec());
         for m in incoming {
             if *m > 0 && !all.contains(m) {
                 all.push(*m);
             }
         }
         let sorts = self.set.facts.extreme_sorts(k);
-        if !sorts.is_empty() {
-            // Messages with a map or a string are in no enumeration.
+        if !sorts.is_empty() && s.signed_forgeries.is_none() {
+            // Messages with a map or a string are in no enumeration. Another number would invalidate a signature.
             let received = incoming.iter().filter(|m| **m > 0).map(|m| self.messages.value(m - 1).clone()).collect();
             for message in extremes::added(received, &self.set.machine.algorithm().rounds[k].message, sorts) {
                 let m = self.messages.number(message) + 1;

@@ -213,7 +213,7 @@ impl Stepper<'_> {
         let silent = (0..self.set.n).filter(is_silent).fold(0u64, |mask, q| mask | 1 << q);
         let sent: Vec<Heard> = s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
         let mut key = self.mailbox_key(p, s, local, &sent, None, apart);
-        key.extend([silent.count_ones(), (silent & apart) as u32]);
+        key.extend([silent.count_ones(), (silent & apart) as u32, s.signed_forgeries.unwrap_or(0)]);
         if let Some(found) = self.by_messages.get(&key) {
             return Ok(found.clone());
         }

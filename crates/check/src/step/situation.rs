@@ -9,6 +9,7 @@
 
 use super::draw::{Draws, Sent};
 use super::{Setting, Stepper, StuckAt};
+use crate::fault::signed::TooMany;
 use crate::hash::{Interner, States};
 use crate::predicate::{View, set_of};
 use heardof_core::Pid;
@@ -33,10 +34,27 @@ pub struct Situation {
     pub kernel: u64,
     /// For each process, what each other sends it: message number + 1, or 0.
     pub incoming: Vec<Rc<[u32]>>,
-    /// The numbers of these lists.
+    /// For each process, a number that identifies its list together with `signed_forgeries`.
     pub incoming_numbers: Vec<u32>,
+    /// The number of the list of forgeries, if the messages of the round have signatures.
+    pub signed_forgeries: Option<u32>,
     /// For each process, the coins and requests with which it sends this.
     pub draws: Vec<Draws>,
+}
+
+/// Why a row has no situation.
+#[derive(Debug)]
+pub enum Obstacle {
+    /// A function of a process is stuck.
+    Stuck(StuckAt),
+    /// The signatures that exist give too many forged messages or mailboxes: at least this many.
+    Forgeries(u128),
+}
+
+impl From<StuckAt> for Obstacle {
+    fn from(at: StuckAt) -> Self {
+        Obstacle::Stuck(at)
+    }
 }
 
 /// The situations seen so far.
@@ -49,7 +67,7 @@ pub(super) struct Situations {
     several: Vec<Rc<[u32]>>,
     incoming: Interner<Rc<[u32]>>,
     inboxes: Interner<[u64; 4]>,
-    /// A row for each situation: the words of the processes, the round, the kernel.
+    /// A row for each situation: the words of the processes, the round, the kernel, and with signatures the list of forgeries.
     keys: States,
     all: Vec<Rc<Situation>>,
     key: Vec<u32>,
@@ -141,7 +159,7 @@ impl Stepper<'_> {
 
     /// What the successors of `row` depend on, and in how many ways its processes may send: `way` is below this number, and 0 is the only
     /// one where nothing that is sent depends on coins or requests.
-    pub fn situation(&mut self, row: &[u32], way: usize) -> Result<(Rc<Situation>, usize), StuckAt> {
+    pub fn situation(&mut self, row: &[u32], way: usize) -> Result<(Rc<Situation>, usize), Obstacle> {
         let (round, n) = (self.round(row), self.set.n);
         let (mut ways, mut rest) = (1usize, way);
         let apart = self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
@@ -157,20 +175,25 @@ impl Stepper<'_> {
             self.situations.key[p.index()] = word;
         }
         let kernel = self.kernel(row);
-        self.situations.key[n..].copy_from_slice(&[round as u32, kernel as u32]);
+        self.situations.key[n..n + 2].copy_from_slice(&[round as u32, kernel as u32]);
+        let mut forgeries = None;
+        if !self.signed.rounds.is_empty() {
+            forgeries = self.signed_forgeries(row).map_err(|TooMany(count)| Obstacle::Forgeries(count))?;
+            self.situations.key[n + 2] = forgeries.unwrap_or(0);
+        }
         if self.situations.all.len() >= self.situations.limit {
             self.forget_situations();
         }
         let known = &mut self.situations;
         let (number, new) = known.keys.insert(&known.key);
         if new {
-            let situation = self.work_out(round, kernel);
+            let situation = self.work_out(round, kernel, forgeries);
             self.situations.all.push(Rc::new(situation));
         }
         Ok((self.situations.all[number].clone(), ways))
     }
 
-    fn work_out(&mut self, round: usize, kernel: u64) -> Situation {
+    fn work_out(&mut self, round: usize, kernel: u64, signed_forgeries: Option<u32>) -> Situation {
         let n = self.set.n;
         let Situations { sent, incoming: lists, inboxes, key, .. } = &mut self.situations;
         let active: u64 = (0..n).filter(|p| key[*p] != HALTED).map(|p| 1 << p).sum();
@@ -178,18 +201,19 @@ impl Stepper<'_> {
         let draws: Vec<Draws> = key[..n].iter().map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 }).collect();
         for p in 0..n {
             let to_p: Vec<u32> = key[..n].iter().map(|word| if *word == HALTED { 0 } else { sent.value(word - 2).0[p] }).collect();
+            let with_forgeries = signed_forgeries.map(|forgeries| lists.number(to_p.iter().copied().chain([forgeries]).collect()));
             let number = lists.number(to_p.into());
             incoming.push(lists.value(number).clone());
-            incoming_numbers.push(number);
+            incoming_numbers.push(with_forgeries.unwrap_or(number));
         }
         let inbox = |p: usize| [(round as u64) << 32 | p as u64, active << 32 | kernel, incoming_numbers[p].into(), draws[p].0];
         let inboxes = (0..n).map(|p| inboxes.number(inbox(p))).collect();
-        Situation { inboxes, round, active, kernel, incoming, incoming_numbers, draws }
+        Situation { inboxes, round, active, kernel, incoming, incoming_numbers, signed_forgeries, draws }
     }
 
     /// Forgets the situations and all that is remembered by their numbers.
     fn forget_situations(&mut self) {
-        self.situations.keys = States::new(self.width());
+        self.situations.keys = States::new(self.situations.key.len());
         self.situations.all.clear();
         self.situations.inboxes = Interner::default();
         self.by_inbox.clear();
@@ -254,8 +278,8 @@ mod tests {
         let a = machine.algorithm();
         let parameters = Datum::Struct("Leader", &["first", "shortcut"], vec![Datum::Pid(Pid::new(0)), Datum::Bool(false)].into());
         let facts = Facts::of(a);
-        let fault = Fault::default();
-        let set = Setting { machine, text: machine, facts: &facts, n: 2, parameters: &parameters, phases: 2, fault: &fault, requests: &[] };
+        let (fault, bounds) = (Fault::default(), &crate::Options::default().bounds(2, 2));
+        let set = Setting { machine, text: machine, facts: &facts, n: 2, parameters: &parameters, phases: 2, fault: &fault, bounds, requests: &[] };
         let mut stepper = Stepper::new(set);
         stepper.situations.limit = limit.unwrap_or(stepper.situations.limit);
         let reach = Reach { rounds: 2 * a.rounds.len(), depth: None, states: 10_000, hurry: false, goals_only: false, budget: None };
