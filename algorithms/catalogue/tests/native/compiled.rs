@@ -99,6 +99,8 @@ algorithms! {
         BenOrTwoVotes,
         ByzantineBenOrLemma8,
         HotstuffUncheckedStep<u64>,
+        IbftDeadlock<u64>,
+        IbftSmallQuorum<u64>,
         KSetFloodMinEarly<u64>,
         KafkaHighWatermark,
         LastVotingAnyValue<u64>,
@@ -119,6 +121,7 @@ algorithms! {
         TendermintStalePolka<u64>,
         TwoPhaseCommitPublished,
         TwoPhaseCommitTimeout,
+        Zyzzyva<u64>,
         OtrForgetsDecision<u64>,
         OtrNoQuorum<u64>,
 }

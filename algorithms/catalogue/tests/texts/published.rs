@@ -20,6 +20,8 @@ fn each_has_a_text() {
         ("ben_or_silent_heard", 2),
         ("ben_or_two_votes", 2),
         ("byzantine_ben_or_lemma8", 2),
+        ("ibft_deadlock", 3),
+        ("ibft_small_quorum", 3),
         ("k_set_flood_min_early", 1),
         ("kafka_high_watermark", 3),
         ("last_voting_any_value", 4),
@@ -41,6 +43,7 @@ fn each_has_a_text() {
         ("short_last_voting_slow", 3),
         ("two_phase_commit_published", 3),
         ("two_phase_commit_timeout", 3),
+        ("zyzzyva", 2),
     ];
     let registry = heardof_catalogue::published(Registry::new());
     let registered: Vec<(&str, usize)> = registry.entries().iter().map(|e| (e.name.as_str(), e.machine.algorithm().rounds.len())).collect();
@@ -96,6 +99,10 @@ const BOUNDED: [(&str, usize, usize, usize, &str); 7] = [
     ("raft_stale_candidate", 3, 3, 1, "state_machine_safety"),
 ];
 
+/// Errors that need a Byzantine process: the name, n, the phases, and the property that breaks.
+const BYZANTINE: [(&str, usize, usize, &str); 3] =
+    [("ibft_deadlock", 4, 2, "can_proceed"), ("ibft_small_quorum", 5, 1, "agreement"), ("zyzzyva", 4, 3, "agreement")];
+
 /// What takes more processes than any tool reaches; a test of its own runs the counterexample.
 const OUT_OF_REACH: [&str; 1] = ["ate_low_threshold"];
 /// The name, the condition that the prover refutes, and the n of the counterexample: out of reach of the checker.
@@ -129,6 +136,7 @@ fn each_is_refuted() {
     }
     let mut named: Vec<&str> = FOUND.iter().map(|(name, ..)| *name).chain(REFUTED.map(|(name, ..)| name)).chain(OUT_OF_REACH).collect();
     named.extend(BOUNDED.map(|(name, ..)| name));
+    named.extend(BYZANTINE.map(|(name, ..)| name));
     named.sort_unstable();
     assert_eq!(named, registry.entries().iter().map(|e| e.name.as_str()).collect::<Vec<_>>());
 }
@@ -142,6 +150,20 @@ fn errors_in_collections_break_a_property() {
         let report = check(&*entry.machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
         let found: Vec<&str> = report.violations.iter().map(|v| v.property.as_str()).collect();
         assert!(found.contains(&property), "{found:?}: heardof check {name} -n {n} --phases {phases} --values {values}");
+    }
+}
+
+#[test]
+fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
+    let registry = heardof_catalogue::published(Registry::new());
+    for (name, n, phases, property) in BYZANTINE {
+        let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
+        let parameters = vec![("f".to_string(), Datum::nat(1))];
+        let options = Options { n: Some(n..=n), phases: Some(phases), parameters, hurry: true, threads: 2, ..Options::default() };
+        let report = check(&*entry.machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
+        let found: Vec<(&str, usize)> = report.violations.iter().map(|v| (v.property.as_str(), v.run.byzantine.len())).collect();
+        assert_eq!(found, [(property, 1)], "heardof check {name} -n {n} --phases {phases}");
+        assert_eq!(report.violations[0].run.replay(&*entry.machine), Ok(()), "{name}");
     }
 }
 
