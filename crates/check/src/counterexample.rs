@@ -11,7 +11,7 @@ use crate::fault::signed::knowledge;
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
-use crate::step::{Obstacle, Draw, Draws, Situation, Stepper, Viewed, sort_free};
+use crate::step::{Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Map, Phase, Pid, Set};

@@ -53,7 +53,17 @@ pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor
         return Err(CheckError::NoParameters { n: *sizes.end() });
     }
     for Case { size: Size { n, parameters, phases, fault, bounds, requests }, inputs } in all {
-        let set = Setting { machine, text: &text, facts: &facts, n, parameters: &parameters, phases, fault: &fault, bounds: &bounds, requests: &requests };
+        let set = Setting {
+            machine,
+            text: &text,
+            facts: &facts,
+            n,
+            parameters: &parameters,
+            phases,
+            fault: &fault,
+            bounds: &bounds,
+            requests: &requests,
+        };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(&text);
         stepper.signals = monitor.signals;

@@ -22,8 +22,7 @@ mod situation;
 pub use draw::{Draw, Draws};
 pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
 pub use shapes::{Combinations, Shaped, Shapes};
-pub use signed::SignedForgeries;
-use situation::{Obstacle, Situation, Viewed};
+pub use situation::{Obstacle, Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
@@ -90,7 +89,6 @@ pub struct Stepper<'m> {
     pub messages: Interner<Datum>,
     /// Forged messages as numbers + 1, for each round of the phase; empty until they are first asked for.
     pub forgeries: Vec<Vec<u32>>,
-    signed: SignedForgeries,
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
     situations: Situations,
@@ -113,7 +111,6 @@ impl<'m> Stepper<'m> {
     /// Nothing remembered yet.
     pub fn new(set: Setting<'m>) -> Self {
         let rounds = set.machine.algorithm().rounds.len();
-        let signed = SignedForgeries::new(&set);
         Stepper {
             set,
             rounds,
@@ -124,8 +121,7 @@ impl<'m> Stepper<'m> {
             forgeries: vec![],
             procs: Interner::default(),
             halted: vec![],
-            situations: Situations::new(set.n + 2 + usize::from(!signed.rounds.is_empty())),
-            signed,
+            situations: Situations::new(set.n + 2, SignedForgeries::new(&set)),
             updates: FastMap::default(),
             by_messages: FastMap::default(),
             by_inbox: FastMap::default(),

@@ -20,15 +20,8 @@ struct Case {
     claim: &'static str,
 }
 
-const BASE: Case = Case {
-    statement: "u8",
-    message: "Signed<u8>",
-    sign: "",
-    send: "silent()",
-    update: "",
-    halted: "false",
-    claim: "s[i].seen.is_none()",
-};
+const BASE: Case =
+    Case { statement: "u8", message: "Signed<u8>", sign: "", send: "silent()", update: "", halted: "false", claim: "s[i].seen.is_none()" };
 
 impl Case {
     fn machine(&self) -> Interpreted {
@@ -209,8 +202,13 @@ impl BruteForce<'_> {
         }
         let mut mailboxes = vec![vec![]];
         for q in 0..self.n {
-            let sent = || self.machine.send(round % 2, &states[q], &self.moment(q, round)).expect("a message").message_to(Pid::new(p)).cloned();
-            let messages = if Some(q) == self.faulty { self.forgeries(states, round) } else { is_active(q).then(sent).flatten().into_iter().collect() };
+            let sent =
+                || self.machine.send(round % 2, &states[q], &self.moment(q, round)).expect("a message").message_to(Pid::new(p)).cloned();
+            let messages = if Some(q) == self.faulty {
+                self.forgeries(states, round)
+            } else {
+                is_active(q).then(sent).flatten().into_iter().collect()
+            };
             let with = |m: Datum| mailboxes.iter().map(move |mailbox| [mailbox, &[(Pid::new(q), m.clone())][..]].concat());
             mailboxes = messages.into_iter().flat_map(with).chain(mailboxes.clone()).collect();
         }

@@ -7,7 +7,7 @@
 //! has `Signed(p0, 7)`, `Signed(p1, 7)` and `Signed(p3, 7)` too, and a `Certificate<u8>` has its first.
 
 use super::extremes;
-use heardof_core::datum::{Bounds, leak_names, product};
+use heardof_core::datum::{Bounds, EnumerationError, leak_names, product};
 use heardof_core::signatures::{Claim, Knowledge};
 use heardof_core::{Datum, Faults, Machine, Pid, Set, Sort};
 use std::collections::BTreeSet;
@@ -47,7 +47,7 @@ impl Forger<'_> {
         if !sort.has_signatures() {
             let count = limited(sort.count(self.bounds))?;
             return sort.try_enumerate(self.bounds, MAX_SIGNED_FORGERIES).or_else(|error| match error {
-                heardof_core::datum::EnumerationError::TooMany { count } => Err(TooMany(count)),
+                EnumerationError::TooMany { count } => Err(TooMany(count)),
                 // As without signatures: strings and maps are not forged, and the other variants are.
                 _ => Ok(if count == 0 { vec![] } else { sort.enumerate(self.bounds) }),
             });
@@ -65,7 +65,8 @@ impl Forger<'_> {
                 all = record(name, fields, valid.map(|(signer, statement)| vec![Datum::Pid(signer), statement.clone()]).collect());
             }
             Sort::Struct(name, fields) if let Some(statement) = sort.as_certificate() => {
-                let valid = self.statements(statement)?.into_iter().filter(|statement| self.knowledge.supports(Claim::Certified(statement)));
+                let valid =
+                    self.statements(statement)?.into_iter().filter(|statement| self.knowledge.supports(Claim::Certified(statement)));
                 all = record(name, fields, valid.map(|statement| vec![statement]).collect());
             }
             _ if let Some(element) = sort.as_sequence() => {

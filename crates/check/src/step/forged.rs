@@ -48,7 +48,8 @@ impl Stepper<'_> {
             let number = |values: &Vec<Datum>| values.iter().map(|m| messages.number(m.clone()) + 1).collect();
             self.forgeries = self.set.fault.forgeries.iter().map(number).collect();
         }
-        let mut all = s.signed_forgeries.map_or_else(|| self.forgeries[k].clone(), |list| self.signed.lists.value(list).to_vec());
+        let mut all =
+            s.signed_forgeries.map_or_else(|| self.forgeries[k].clone(), |list| self.situations.signed.lists.value(list).to_vec());
         for m in incoming {
             if *m > 0 && !all.contains(m) {
                 all.push(*m);

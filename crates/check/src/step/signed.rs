@@ -40,18 +40,19 @@ impl Stepper<'_> {
     /// The number of the list of forgeries in `row`; `None` if the forgeries of its round do not depend on the state.
     pub(super) fn signed_forgeries(&mut self, row: &[u32]) -> Result<Option<u32>, TooMany> {
         let (set, k) = (self.set, self.round(row) % self.rounds);
-        if !self.signed.rounds[k] {
+        if !self.situations.signed.rounds[k] {
             return Ok(None);
         }
         let mut keys = vec![k as u32];
         for p in (0..set.n).filter(|p| set.fault.byzantine >> p & 1 == 0) {
             keys.push(self.key_number(self.now(row[p])));
         }
-        if let Some(known) = self.signed.by_keys.get(&keys) {
+        if let Some(known) = self.situations.signed.by_keys.get(&keys) {
             return Ok(Some(*known));
         }
         let (states, byzantine) = (self.states(row), set_of(set.fault.byzantine));
-        let forger = Forger { knowledge: knowledge(set.machine, set.parameters, &states, &byzantine), byzantine: &byzantine, bounds: set.bounds };
+        let forger =
+            Forger { knowledge: knowledge(set.machine, set.parameters, &states, &byzantine), byzantine: &byzantine, bounds: set.bounds };
         let sort = &set.machine.algorithm().rounds[k].message;
         let messages = forger.with_extremes(forger.values(sort)?, sort, set.facts.extreme_sorts(k));
         let mailboxes = (messages.len() as u128).saturating_pow(set.fault.byzantine.count_ones());
@@ -59,8 +60,8 @@ impl Stepper<'_> {
             return Err(TooMany(mailboxes));
         }
         let list = messages.into_iter().map(|message| self.messages.number(message) + 1).collect();
-        let number = self.signed.lists.number(list);
-        self.signed.by_keys.insert(keys, number);
+        let number = self.situations.signed.lists.number(list);
+        self.situations.signed.by_keys.insert(keys, number);
         Ok(Some(number))
     }
 
@@ -80,7 +81,7 @@ impl Stepper<'_> {
     }
 
     fn key_number(&mut self, local: u32) -> u32 {
-        let SignedForgeries { keys, key_of_local, .. } = &mut self.signed;
+        let SignedForgeries { keys, key_of_local, .. } = &mut self.situations.signed;
         *key_of_local.entry(local).or_insert_with(|| {
             let Datum::Struct(_, _, fields) = self.locals.value(local) else { return keys.number(None) };
             keys.number(key_field(&self.set.machine.algorithm().state).map(|field| fields[field].clone()))

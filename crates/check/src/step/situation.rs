@@ -8,6 +8,7 @@
 //! situation, whatever the estimates and timestamps of the others are.
 
 use super::draw::{Draws, Sent};
+use super::signed::SignedForgeries;
 use super::{Setting, Stepper, StuckAt};
 use crate::fault::signed::TooMany;
 use crate::hash::{Interner, States};
@@ -72,6 +73,7 @@ pub(super) struct Situations {
     all: Vec<Rc<Situation>>,
     key: Vec<u32>,
     limit: usize,
+    pub(super) signed: SignedForgeries,
 }
 
 /// The word of a process that sends nothing by the text: halted or Byzantine; what others send has the words from 2 on.
@@ -82,7 +84,8 @@ const SEVERAL: u32 = 1 << 31;
 
 impl Situations {
     /// None yet, for rows of `width` words.
-    pub(super) fn new(width: usize) -> Self {
+    pub(super) fn new(width: usize, signed: SignedForgeries) -> Self {
+        let width = width + usize::from(!signed.rounds.is_empty());
         let (sent, incoming) = (Interner::default(), Interner::default());
         let (words, several, all) = (vec![], vec![], vec![]);
         Situations {
@@ -95,6 +98,7 @@ impl Situations {
             all,
             key: vec![0; width],
             limit: REMEMBERED,
+            signed,
         }
     }
 }
@@ -177,7 +181,7 @@ impl Stepper<'_> {
         let kernel = self.kernel(row);
         self.situations.key[n..n + 2].copy_from_slice(&[round as u32, kernel as u32]);
         let mut forgeries = None;
-        if !self.signed.rounds.is_empty() {
+        if !self.situations.signed.rounds.is_empty() {
             forgeries = self.signed_forgeries(row).map_err(|TooMany(count)| Obstacle::Forgeries(count))?;
             self.situations.key[n + 2] = forgeries.unwrap_or(0);
         }
@@ -279,7 +283,17 @@ mod tests {
         let parameters = Datum::Struct("Leader", &["first", "shortcut"], vec![Datum::Pid(Pid::new(0)), Datum::Bool(false)].into());
         let facts = Facts::of(a);
         let (fault, bounds) = (Fault::default(), &crate::Options::default().bounds(2, 2));
-        let set = Setting { machine, text: machine, facts: &facts, n: 2, parameters: &parameters, phases: 2, fault: &fault, bounds, requests: &[] };
+        let set = Setting {
+            machine,
+            text: machine,
+            facts: &facts,
+            n: 2,
+            parameters: &parameters,
+            phases: 2,
+            fault: &fault,
+            bounds,
+            requests: &[],
+        };
         let mut stepper = Stepper::new(set);
         stepper.situations.limit = limit.unwrap_or(stepper.situations.limit);
         let reach = Reach { rounds: 2 * a.rounds.len(), depth: None, states: 10_000, hurry: false, goals_only: false, budget: None };

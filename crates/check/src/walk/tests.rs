@@ -47,7 +47,17 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
         let case = cases(&text, &facts, &options, n, &parameters).expect(source).pop().expect(source);
         let (size, inputs) = (&case.size, case.inputs.iter().nth(case.inputs.len() / 3).expect(source));
         let (fault, requests) = (&size.fault, &size.requests);
-        let set = Setting { machine: &text, text: &text, facts: &facts, n, parameters: &parameters, phases: size.phases, fault, bounds: &size.bounds, requests };
+        let set = Setting {
+            machine: &text,
+            text: &text,
+            facts: &facts,
+            n,
+            parameters: &parameters,
+            phases: size.phases,
+            fault,
+            bounds: &size.bounds,
+            requests,
+        };
         let (mut stepper, mut adversary) = (Stepper::new(set), Adversary::new(n, boundaries(&text, n)));
         let rounds = size.phases * rules.len();
         let reach = Reach { rounds, depth: Some(0), states: 1, hurry: false, goals_only: true, budget: None };

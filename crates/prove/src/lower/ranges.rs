@@ -34,6 +34,8 @@ const SIGNED_FACTOR: i64 = 1 << 16;
 
 /// What range conditions need.
 pub(super) struct Ranges {
+    /// Numbers of words are more than values in an order: see `words`.
+    pub(super) words_matter: bool,
     forged: ForgedNumbers,
     /// The symbol, if the algorithm calculates with forged numbers.
     pub(super) large: Option<Fun>,
@@ -51,10 +53,10 @@ pub(super) enum Provenance {
 }
 
 impl Ranges {
-    pub(super) fn new(algorithm: &Typed, terms: &mut Terms) -> Ranges {
+    pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {
         let forged = ForgedNumbers::of(algorithm);
         let large = forged.has_calculations().then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
-        let mut ranges = Ranges { forged, large, facts: vec![] };
+        let mut ranges = Ranges { words_matter, forged, large, facts: vec![] };
         if let Some(about) = large {
             let (large, n) = (terms.constant(about), terms.n());
             let mut parts = vec![terms.lt(n, large)];

@@ -191,7 +191,7 @@ pub(super) fn within(terms: &mut Terms, value: Term, ends: [Option<i64>; 2]) -> 
 impl World<'_> {
     /// Numbers of words are in the range of their word.
     pub(super) fn words(&mut self, symbols: &Symbols, data: &Data, arguments: &[Sort]) {
-        if !self.words_matter {
+        if !self.ranges.words_matter {
             return;
         }
         let terms = &mut self.terms;

@@ -104,8 +104,6 @@ pub(super) struct World<'a> {
     pub(super) chances: Vec<Chance>,
     pub(super) faults: Faults,
     pub(super) corruption: Corruption,
-    /// Numbers of words are more than values in an order: see `words`.
-    pub(super) words_matter: bool,
     pub(super) waiting: Waiting,
     pub(super) ranges: Ranges,
 }
@@ -129,7 +127,7 @@ impl<'a> World<'a> {
         let stem = if matches!(input_sort, Data::Struct(..)) { "" } else { "input" };
         let input = Symbols::declare(&mut terms, (stem, ""), &input_sort, given(&process));
         let naturals = terms.find("n").into_iter().collect();
-        let ranges = Ranges::new(algorithm, &mut terms);
+        let ranges = Ranges::new(algorithm, words_matter, &mut terms);
         let mut world = World {
             algorithm,
             terms,
@@ -149,7 +147,6 @@ impl<'a> World<'a> {
             chances: vec![],
             faults: Faults::Benign,
             corruption: Corruption::default(),
-            words_matter,
             waiting: Waiting::Block,
             ranges,
         };
