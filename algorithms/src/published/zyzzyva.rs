@@ -115,6 +115,11 @@ impl<V: Value + Ord> Zyzzyva<V> {
     pub fn enough(n: usize, faulty: &Faulty) -> bool {
         n == 3 * faulty.f + 1
     }
+    /// All correct replicas have the same request, which keeps the search small. A faulty primary can order another.
+    #[initial]
+    pub fn one_client(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| s[i].input == s[j].input)
+    }
     /// No two completed requests differ.
     #[property]
     pub fn agreement(s: &System<Self>) -> bool {
