@@ -110,15 +110,15 @@ impl<V: Value + Ord> Round<Zyzzyva<V>> for Respond {
 
 #[spec]
 impl<V: Value + Ord> Zyzzyva<V> {
-    /// The protocol has exactly 3f + 1 replicas.
+    /// The protocol has exactly 3f + 1 replicas, and there is a fault to tolerate.
     #[resilience]
     pub fn enough(n: usize, faulty: &Faulty) -> bool {
-        n == 3 * faulty.f + 1
+        n == 3 * faulty.f + 1 && faulty.f > 0
     }
-    /// All correct replicas have the same request, which keeps the search small. A faulty primary can order another.
+    /// Keeps the search small: the first primary is faulty, and all correct replicas have the same request.
     #[initial]
-    pub fn one_client(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].input == s[j].input)
+    pub fn published_scenario(s: &System<Self>) -> bool {
+        s.forall(|i| i != s.coordinator()) && s.forall_pairs(|i, j| s[i].input == s[j].input)
     }
     /// No two completed requests differ.
     #[property]
