@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 fn published_variants_are_covered() {
     let registry = heardof_catalogue::registry();
     let wrong: Vec<&Algorithm> = registry.entries().iter().filter(|e| e.wrong.is_some()).map(|e| e.machine.algorithm()).collect();
-    assert_eq!(wrong.len(), 33);
+    assert_eq!(wrong.len(), 35);
     for algorithm in wrong {
         let problem = lower(algorithm);
         assert_eq!(problem.uncovered, Vec::<String>::new(), "{}", algorithm.name);
