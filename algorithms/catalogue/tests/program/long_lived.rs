@@ -179,4 +179,7 @@ fn a_process_serves_json_lines_and_keeps_its_outputs_through_a_kill() {
     let output = output.expect("the program starts");
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(2) && errors.contains("line 2: expected a number of type u64, found -1"), "{errors}");
+
+    fs::remove_file(here.join("disk/p0.log")).expect("it exists");
+    expect(&here, &format!("{run} --rounds 1"), 2, "has been longer");
 }

@@ -7,6 +7,7 @@
 
 use super::outputs::{Change, Outputs};
 use super::{Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed, report_host, stopped, watch};
+use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile};
 use crate::load::cpu_time;
 use crate::{Cluster, NetError, Waker};
@@ -104,13 +105,14 @@ pub fn run_long_lived<P: Specified>(
 ) -> Result<Summary, NetError> {
     let options = &session.options;
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
-    let (mut host, entries) = Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
+    let (mut host, entries) = Host::open_with(cluster, &identity, options.storage.as_deref(), own_seed(options, me), Truncation::Refused)?;
     let (entries, parameters) = (entries.unwrap_or_default(), cluster.parameters::<P::Parameters>()?);
     let has_predicates = !Spec::<P>::of(&|kind| *kind == SpecKind::Safety).is_empty();
     let monitor = has_predicates.then(|| Monitor::new(me, cluster.n(), parameters.clone()));
     let config = Config { record: options.trace.is_some() || has_predicates, tell: false, ..config(cluster, me, options, &host) };
     let mut hosted = Hosted { node: Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?, app: Single(None) };
     hosted.node.expect_liars(identity.liars);
+    crate::keys::equip(&mut hosted.node, cluster, me)?;
     let header = Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
     host.trace = match &options.trace {
         None => None,
