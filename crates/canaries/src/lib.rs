@@ -11,14 +11,16 @@
 pub mod texts;
 pub mod wrong_axioms;
 
-use heardof_algorithms::{LastVoting, OneThirdRule, UniformVoting, newcomer, published};
+use heardof_algorithms::{ByzantineBenOr, LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published};
+use heardof_core::Set;
 use heardof_core::describe::Described;
 use heardof_core::trace::algorithm_name;
+use heardof_node::faulty::Lie;
 use heardof_node::injected_bug::{Bug, inject};
 use heardof_sim::{Choices, FaultKind, Swarm, Tally, What, campaign};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use texts::{Tosses, UniformVotingKeepsVote};
+use texts::{EarlyCommit, Successors, Tosses, UniformVotingKeepsVote};
 
 /// How many values a word has of which inputs and parameters are drawn.
 const VALUES: usize = 3;
@@ -41,7 +43,7 @@ impl Algorithm {
 }
 
 fn simulate<P: Described>(mut swarm: Swarm, seeds: Range<u64>, threads: usize) -> Tally {
-    let choices = Choices::<P>::all(&swarm.sizes, VALUES);
+    let choices = Choices::<P>::with_lies(&swarm.sizes, VALUES, &[], Lie::ALL);
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
     campaign(&swarm, &choices, seeds, threads, &|_| true)
 }
@@ -59,6 +61,10 @@ pub struct Canary {
     bug: Option<Bug>,
     /// How many instances a run has.
     slots: u64,
+    /// The only number of processes, if the algorithm needs that many for a faulty member.
+    size: Option<usize>,
+    /// Whether the algorithm assumes synchrony.
+    is_synchronous: bool,
     /// It is a belief: what counts are the runs outside of what is assumed.
     is_belief: bool,
 }
@@ -78,7 +84,14 @@ impl Canary {
     /// Nothing wrong.
     fn nothing<P: Described>() -> Canary {
         let slots = Swarm::default().slots;
-        Canary { name: "nothing", says: "No run may fail.", algorithm: Algorithm::of::<P>(), bug: None, slots, is_belief: false }
+        Canary { name: "nothing", says: "No run may fail.", algorithm: Algorithm::of::<P>(), bug: None, slots, size: None, is_synchronous: false, is_belief: false }
+    }
+    /// Nothing wrong, but one of `n` processes is faulty.
+    fn tolerant<P: Described>(n: usize) -> Canary {
+        Canary { size: Some(n), ..Canary::nothing::<P>() }
+    }
+    fn phase_king() -> Canary {
+        Canary { is_synchronous: true, ..Canary::tolerant::<PhaseKing<u64>>(5) }
     }
     fn injected(bug: Bug) -> Canary {
         let right = shows(bug);
@@ -94,10 +107,12 @@ impl Canary {
     /// Runs the first seeds until it was found often enough. One hunt at a time: what is injected is in every node of the program.
     pub fn hunt(&self, swarm: &Swarm, seeds: u64, enough: u64, threads: usize) -> Found {
         let mut found = Found::default();
+        let sizes = self.size.map_or_else(|| swarm.sizes.clone(), |n| vec![n]);
+        let swarm = Swarm { sizes, slots: self.slots, synchronous: swarm.synchronous || self.is_synchronous, ..swarm.clone() };
         inject(self.bug);
         while found.seeds < seeds && found.runs < enough {
             let some = found.seeds..seeds.min(found.seeds + AT_ONCE);
-            let tally = (self.algorithm.simulate)(Swarm { slots: self.slots, ..swarm.clone() }, some, threads);
+            let tally = (self.algorithm.simulate)(swarm.clone(), some, threads);
             found.seeds += tally.runs;
             found.runs += if self.is_belief { tally.outside } else { tally.failed_runs };
             tally.failed.iter().for_each(|(what, runs)| *found.by.entry(*what).or_default() += runs);
@@ -116,6 +131,12 @@ fn shows(bug: Bug) -> Canary {
         Bug::TimerLate | Bug::NeverAsks | Bug::FrameUnchecked | Bug::CoinForgotten | Bug::DebtsForgotten => Canary::nothing::<Tosses>(),
         Bug::SentBeforeSync | Bug::SyncExpires | Bug::LastBatchUnread => Canary::nothing::<Tosses>(),
         Bug::BatchUnchecked | Bug::DamageIsTheEnd | Bug::FlipIsTorn => Canary::nothing::<Tosses>(),
+        Bug::RoundEndsEarly => Canary::phase_king(),
+        Bug::LiarSetsPace => Canary::tolerant::<PbftNormal<u64>>(4),
+        Bug::HelperNeverPulls => Canary::tolerant::<ByzantineBenOr>(6),
+        Bug::OneDecisionRetires => Canary::tolerant::<EarlyCommit>(4),
+        Bug::ValueUnlimited => Canary::tolerant::<PbftNormal<Set<u64>>>(4),
+        Bug::IdUnchecked | Bug::ForgedValueStops => Canary::tolerant::<Successors>(4),
         _ => Canary::nothing::<LastVoting<u64>>(),
     }
 }
@@ -141,6 +162,12 @@ pub fn right() -> Vec<Canary> {
         Canary::nothing::<LastVoting<u64>>(),
         Canary::nothing::<UniformVoting<u64>>(),
         Canary::nothing::<Tosses>(),
+        Canary::phase_king(),
+        Canary::tolerant::<PbftNormal<u64>>(4),
+        Canary::tolerant::<ByzantineBenOr>(6),
+        Canary::tolerant::<EarlyCommit>(4),
+        Canary::tolerant::<PbftNormal<Set<u64>>>(4),
+        Canary::tolerant::<Successors>(4),
     ]
 }
 

@@ -63,7 +63,7 @@ impl Hunt {
         let wanted: Vec<&Canary> = right.iter().chain(&wrong).filter(|canary| self.wants(canary.name)).collect();
         if !wanted.is_empty() {
             println!(
-                "{:<18}{:>8}{:>9}{:>8}{:>10}  {:<26}what is wrong",
+                "{:<22}{:>8}{:>9}{:>8}{:>10}  {:<26}what is wrong",
                 "canary", "found in", "of seeds", "replay", "property", "otherwise"
             );
         }
@@ -74,7 +74,7 @@ impl Hunt {
             let (replay, property, otherwise) = (by(What::Replay), by(What::Property), otherwise(&found));
             let Found { runs, seeds, .. } = found;
             let (name, algorithm, says) = (canary.name, &canary.algorithm.name, canary.says);
-            println!("{name:<18}{runs:>8}{seeds:>9}{replay:>8}{property:>10}  {otherwise:<26}{algorithm}: {says}");
+            println!("{name:<22}{runs:>8}{seeds:>9}{replay:>8}{property:>10}  {otherwise:<26}{algorithm}: {says}");
             if nothing != (runs == 0) || !nothing && runs < self.enough {
                 self.failed.push(name.into());
             }
@@ -85,14 +85,14 @@ impl Hunt {
     fn by_kind(&mut self) {
         let wanted: Vec<FaultKind> = FaultKind::ALL.into_iter().filter(|kind| self.wants(kind.name())).collect();
         if !wanted.is_empty() {
-            println!("\n{:<18}{:>8}{:>9}{:>12}  what it finds", "fault by itself", "found in", "of seeds", "without it");
+            println!("\n{:<22}{:>8}{:>9}{:>12}  what it finds", "fault by itself", "found in", "of seeds", "without it");
         }
         for kind in wanted {
             let proof = of_kind(kind);
             let [with, without] = proof.hunt(self.seeds, self.enough, self.threads);
             let besides: Vec<&str> = proof.besides.iter().map(|kind| kind.name()).collect();
             let besides = if besides.is_empty() { String::new() } else { format!(" (with {})", besides.join(", ")) };
-            println!("{:<18}{:>8}{:>9}{:>12}  {}{besides}", kind.name(), with.runs, with.seeds, without.runs, proof.canary.name);
+            println!("{:<22}{:>8}{:>9}{:>12}  {}{besides}", kind.name(), with.runs, with.seeds, without.runs, proof.canary.name);
             if with.runs < self.enough || 4 * without.runs > with.runs {
                 self.failed.push(kind.name().into());
             }
