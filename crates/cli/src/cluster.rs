@@ -115,7 +115,8 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     let (long_lived, parameters) = (LongRun::of(entry, args)?, &instance(entry, args)?);
     let faulty = &faulty::members(entry, args, parameters)?;
     let inputs = &inputs::inputs(entry, args, parameters, faulty)?;
-    let first_seed = args.seed.unwrap_or_else(|| u64::from(std::process::id()) << 16);
+    // Readers of JSON keep only 53 bits of a number.
+    let first_seed = args.seed.unwrap_or_else(|| heardof_net::random_seed() >> 11);
     let (mut verdicts, mut runs, mut below, mut kills, mut recovered) = (vec![], vec![], 0u64, Kills::default(), 0);
     let mut page = Page::new(&format!("{} cluster", program()));
     for number in 0..args.repeat {
