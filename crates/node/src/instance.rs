@@ -206,6 +206,10 @@ impl<P: Process> Instance<P> {
     /// Releases the instance's buffers when its place is freed.
     pub(crate) fn free(&mut self, shared: &mut Shared, pools: &mut Pools<P>) {
         if let Life::Helping(_) = self.life {
+            // Its record may lack adopted outputs, and after a restart no peer may remember them.
+            if self.distrusts() && shared.config.park {
+                self.persist_end(shared, self.state());
+            }
             self.give_back(pools);
             self.extra.take().into_iter().for_each(|extra| extra.early.drop_all(&mut shared.early));
         }

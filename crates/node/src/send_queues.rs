@@ -217,7 +217,7 @@ impl SendQueues {
 
     /// The length of the longest message.
     pub(crate) fn limit(&self) -> usize {
-        if self.outgoing.is_some() { MAX_LARGE_MESSAGE } else { MAX_MESSAGE }
+        self.outgoing.as_ref().map_or(MAX_MESSAGE, |outgoing| outgoing.drops_above.unwrap_or(MAX_LARGE_MESSAGE).max(MAX_MESSAGE))
     }
 
     /// Sends the payload that `put` has left at the end of a lane in fragments, to one peer or to all.

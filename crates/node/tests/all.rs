@@ -1,5 +1,6 @@
 //! The tests of the node that know it from outside.
 
+mod byzantine;
 #[path = "../examples/hostile/campaign.rs"]
 mod campaign;
 mod cluster;

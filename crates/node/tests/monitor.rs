@@ -3,7 +3,8 @@
 use heardof::core::{Pid, Set};
 use heardof_algorithms::flood_min::Crashes;
 use heardof_algorithms::last_voting::Leader;
-use heardof_algorithms::{FloodMin, LastVoting, OneThirdRule};
+use heardof_algorithms::phase_king::Faulty;
+use heardof_algorithms::{FloodMin, LastVoting, OneThirdRule, PhaseKing};
 use heardof_node::Monitor;
 
 fn set(of: &[usize]) -> Set<Pid> {
@@ -37,4 +38,18 @@ fn a_broken_assumption_is_an_alarm() {
     assert!(monitor.round(1, set(&[0, 1, 2]), false).is_empty());
     assert_eq!(monitor.round(2, set(&[0, 1, 2, 3]), false), ["crashes"], "and is heard again");
     assert_eq!(monitor.round(3, set(&[0, 1]), false), ["crashes"], "two have crashed");
+}
+
+#[test]
+fn an_alarm_needs_a_silence_that_no_f_liars_explain() {
+    // The rounds with an alarm. In odd rounds only the king sends.
+    let alarms = |finished: &[usize], rounds: &[&[usize]]| {
+        let mut monitor = Monitor::<PhaseKing<u64>>::new(Pid::new(0), 5, Faulty { f: 1 });
+        finished.iter().for_each(|q| monitor.note_finished(Pid::new(*q)));
+        (0..rounds.len()).filter(|round| !monitor.round(*round, set(rounds[*round]), false).is_empty()).collect::<Vec<_>>()
+    };
+    assert_eq!(alarms(&[], &[&[0, 1, 2, 3], &[0], &[0, 1, 2, 3, 4], &[1], &[0, 1, 2, 3]]), [] as [usize; 0]);
+    assert_eq!(alarms(&[], &[&[0, 1, 2]]), [0]);
+    assert_eq!(alarms(&[], &[&[0, 1, 2, 3], &[0], &[0, 1, 2, 4]]), [2], "one liar in each round, but not the same");
+    assert_eq!(alarms(&[3], &[&[0, 1, 2], &[0], &[0, 1]]), [2], "a finished process is not faulty");
 }

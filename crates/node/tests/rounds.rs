@@ -220,7 +220,9 @@ fn with_byzantine_processes_one_claim_is_not_enough() {
     b.at(MS);
     assert_eq!(b.round(), 0);
     b.message(2, 6);
-    assert_eq!(b.round(), 5, "two claim round 6 or more: one of them does not lie");
+    assert_eq!(b.round(), 4, "two claim round 6 or more: one of them does not lie");
+    b.at(26 * MS);
+    assert_eq!(b.round(), 6, "the last phase has a grace period");
 }
 
 #[test]

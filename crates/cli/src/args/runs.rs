@@ -13,9 +13,9 @@ use std::time::Duration;
     heardof run paxos.rs --cluster cluster.toml --id 0\n  \
     printf '7\\n8\\n' | heardof run raft --cluster cluster.toml --id 0 --time-limit 5s\n\n\
     A long-lived algorithm reads requests from standard input and writes outputs to standard output, one JSON value per line.\n\n\
-    Exit codes: 0 decided or halted, or a long-lived process reached its limit; 1 stopped by an alarm; 2 usage or environment: wrong file, \
-    port in use, no peer answers, a log that cannot be trusted, a line that is not a request; \
-    3 ended undecided")]
+    Exit codes: 0 decided or halted, or a long-lived process reached its limit; 1 stopped by an alarm, or an assumed predicate was \
+    violated; 2 usage or environment: wrong file, port in use, no peer answers, a log that cannot be trusted, \
+    a line that is not a request; 3 ended undecided")]
 pub struct Run {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]

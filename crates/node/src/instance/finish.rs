@@ -32,11 +32,7 @@ impl<P: Process> Instance<P> {
             (extra.told, extra.finished)
         });
         if turn.shared.config.park {
-            let outputs = told.as_ref().and_then(|(told, _)| told.as_ref()).unwrap_or(&self.state);
-            let mut bytes = vec![];
-            self.ctx.parameters().encode(&mut bytes);
-            outputs.encode(&mut bytes);
-            turn.shared.emit(self.id, Output::Over { bytes });
+            self.persist_end(turn.shared, told.as_ref().and_then(|(told, _)| told.as_ref()).unwrap_or(&self.state));
         }
         let config = &turn.shared.config;
         if config.farewell || told.as_ref().is_some_and(|(told, _)| told.is_some()) {
@@ -52,6 +48,15 @@ impl<P: Process> Instance<P> {
         if turn.shared.config.tell {
             turn.shared.emit(self.id, Output::Retired { round: self.round });
         }
+    }
+
+    /// Replaces the durable record, so that the instance is retired after a restart.
+    #[inline(never)]
+    pub(super) fn persist_end(&self, shared: &mut Shared, outputs: &P) {
+        let mut bytes = vec![];
+        self.ctx.parameters().encode(&mut bytes);
+        outputs.encode(&mut bytes);
+        shared.emit(self.id, Output::Over { bytes });
     }
 
     /// Changes from decided to helping: the decision does not suffice for others, so the instance takes part in the phases that they begin.
