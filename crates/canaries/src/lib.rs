@@ -11,7 +11,7 @@
 pub mod texts;
 pub mod wrong_axioms;
 
-use heardof_algorithms::{ByzantineBenOr, LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published};
+use heardof_algorithms::{LastVoting, OneThirdRule, PbftNormal, PhaseKing, UniformVoting, newcomer, published};
 use heardof_core::Set;
 use heardof_core::describe::Described;
 use heardof_core::trace::algorithm_name;
@@ -84,7 +84,16 @@ impl Canary {
     /// Nothing wrong.
     fn nothing<P: Described>() -> Canary {
         let slots = Swarm::default().slots;
-        Canary { name: "nothing", says: "No run may fail.", algorithm: Algorithm::of::<P>(), bug: None, slots, size: None, is_synchronous: false, is_belief: false }
+        Canary {
+            name: "nothing",
+            says: "No run may fail.",
+            algorithm: Algorithm::of::<P>(),
+            bug: None,
+            slots,
+            size: None,
+            is_synchronous: false,
+            is_belief: false,
+        }
     }
     /// Nothing wrong, but one of `n` processes is faulty.
     fn tolerant<P: Described>(n: usize) -> Canary {
@@ -133,8 +142,7 @@ fn shows(bug: Bug) -> Canary {
         Bug::BatchUnchecked | Bug::DamageIsTheEnd | Bug::FlipIsTorn => Canary::nothing::<Tosses>(),
         Bug::RoundEndsEarly => Canary::phase_king(),
         Bug::LiarSetsPace => Canary::tolerant::<PbftNormal<u64>>(4),
-        Bug::HelperNeverPulls => Canary::tolerant::<ByzantineBenOr>(6),
-        Bug::OneDecisionRetires => Canary::tolerant::<EarlyCommit>(4),
+        Bug::HelperNeverPulls | Bug::OneDecisionRetires => Canary::tolerant::<EarlyCommit>(4),
         Bug::ValueUnlimited => Canary::tolerant::<PbftNormal<Set<u64>>>(4),
         Bug::IdUnchecked | Bug::ForgedValueStops => Canary::tolerant::<Successors>(4),
         _ => Canary::nothing::<LastVoting<u64>>(),
@@ -164,7 +172,6 @@ pub fn right() -> Vec<Canary> {
         Canary::nothing::<Tosses>(),
         Canary::phase_king(),
         Canary::tolerant::<PbftNormal<u64>>(4),
-        Canary::tolerant::<ByzantineBenOr>(6),
         Canary::tolerant::<EarlyCommit>(4),
         Canary::tolerant::<PbftNormal<Set<u64>>>(4),
         Canary::tolerant::<Successors>(4),

@@ -1,6 +1,6 @@
-//! Every process broadcasts a vote in two rounds, and commits if it hears a quorum in the first.
+//! Every round waits for a quorum of votes. A process commits in the third phase, or earlier if it hears all processes.
 //!
-//! So a process decides in the middle of a phase. If it leaves then, and the faulty process is silent, the others lack a quorum.
+//! So a faulty process can let one process decide alone, in the middle of a phase, and fall silent. The others then need that process.
 
 use heardof::prelude::*;
 
@@ -15,7 +15,7 @@ pub struct Faulty {
 #[derive(State)]
 #[parameters(Faulty)]
 pub struct EarlyCommit {
-    /// Set once it has heard one.
+    /// Whether it has committed.
     #[output]
     pub committed: Option<bool>,
 }
@@ -44,9 +44,12 @@ impl Round<EarlyCommit> for Commit {
         broadcast(())
     }
     fn update(p: &mut EarlyCommit, mailbox: &Mailbox<()>, ctx: &Context<Faulty>) {
-        if ctx.is_quorum(mailbox.len()) {
+        if mailbox.len() == ctx.n() || ctx.round() >= 4 {
             p.committed = Some(true);
         }
+    }
+    fn ready(_p: &EarlyCommit, mailbox: &Mailbox<()>, ctx: &Context<Faulty>) -> Progress {
+        if ctx.is_quorum(mailbox.len()) { Progress::Deadline } else { Progress::Block }
     }
 }
 
@@ -57,6 +60,9 @@ impl Round<EarlyCommit> for Idle {
         broadcast(())
     }
     fn update(_p: &mut EarlyCommit, _mailbox: &Mailbox<()>, _ctx: &Context<Faulty>) {}
+    fn ready(_p: &EarlyCommit, mailbox: &Mailbox<()>, ctx: &Context<Faulty>) -> Progress {
+        if ctx.is_quorum(mailbox.len()) { Progress::Deadline } else { Progress::Block }
+    }
 }
 
 #[spec]
@@ -66,10 +72,10 @@ impl EarlyCommit {
     pub fn enough(n: usize, q: &Faulty) -> bool {
         n > 3 * q.f
     }
-    /// The correct processes hear each other.
+    /// The correct processes hear each other, in the third phase or later.
     #[liveness]
     pub fn complete(ho: &HeardOf<Self>) -> bool {
-        ho.forall_pairs(|p, q| ho.of(p).contains(&q))
+        ho.round() >= 4 && ho.forall_pairs(|p, q| ho.of(p).contains(&q))
     }
     /// No process aborts.
     #[property]

@@ -12,7 +12,7 @@ use crate::wire::{CHECKSUM, HEADER, SECTION_HEADER};
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::value::{Value, encoded};
 use heardof_core::{Datum, Mailbox, Phase, Pid, Sort};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The longest payload that fits into a frame, in bytes.
 const MAX_PAYLOAD: usize = MAX_FRAME - HEADER - SECTION_HEADER - CHECKSUM;
@@ -23,8 +23,8 @@ const TEMPLATES: usize = 64;
 /// Forged values are mostly below this bound, as inputs are.
 const SMALL_VALUES: u64 = 3;
 
-/// One instance in this many gets huge values. They take long to process.
-const HUGE_EVERY: u64 = 48;
+/// Of this many instances, eight get values above the limit of a message. Only one gets values below it, which take long to process.
+const HUGE_EVERY: u64 = 64;
 
 /// The place of a message in a run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -73,6 +73,8 @@ pub struct Forger {
     state: Sort,
     /// By round of the phase: recent genuine payloads, with their instances.
     templates: Vec<VecDeque<(InstanceId, Vec<u8>)>>,
+    /// Huge payloads, by round of the phase and number of elements.
+    huge: BTreeMap<(usize, u64), Vec<u8>>,
     /// `None` if the algorithm has none.
     pub(super) signatures: Option<Signatures>,
     decode: fn(usize, &[u8]) -> Option<(Datum, usize)>,
@@ -89,6 +91,7 @@ impl Forger {
             sorts: P::Rounds::messages(),
             state: P::sort(),
             templates: vec![VecDeque::new(); P::Rounds::len()],
+            huge: BTreeMap::new(),
             signatures: None,
             decode: |k, payload| P::Rounds::visit(k, &mut Default::default(), Decode(payload)),
             encode: |k, message| P::Rounds::visit(k, &mut Default::default(), Encode(message)),
@@ -214,18 +217,23 @@ impl Forger {
         })
     }
 
-    /// A payload near one of the limits of size, in a few instances and if the message can grow.
-    fn huge(&self, route: Route, message: &Datum) -> Option<Vec<u8>> {
+    /// A payload near one of the limits of size, in the first phase of a few instances, if the message can grow.
+    fn huge(&mut self, route: Route, message: &Datum) -> Option<Vec<u8>> {
         let mut dice = self.dice.of(Topic::Huge, &[route.instance]);
-        if !dice.one_in(HUGE_EVERY) || route.round >= self.rounds_per_phase() {
+        let wanted = match dice.below(HUGE_EVERY) {
+            0..8 => dice.pick(&[MAX_PAYLOAD, MAX_MESSAGE + 800]),
+            8 => dice.pick(&[MAX_MESSAGE, MAX_MESSAGE / 8 * 7, MAX_MESSAGE / 2, MAX_MESSAGE / 8]),
+            _ => return None,
+        };
+        if route.round >= self.rounds_per_phase() {
             return None;
         }
         let k = self.position(route.round);
         let with = |count: u64| (self.encode)(k, &inflated(message, &self.sorts[k], count, self.n, dice));
         let (one, two) = (with(1)?.len(), with(2)?.len());
-        let wanted = dice.of(Topic::Huge, &[]).pick(&[MAX_PAYLOAD, MAX_MESSAGE + 800, MAX_MESSAGE, MAX_MESSAGE / 2, MAX_MESSAGE / 8]);
-        let count = wanted.saturating_sub(one).checked_div(two.saturating_sub(one))?;
-        with(count as u64).filter(|payload| payload.len() <= MAX_PAYLOAD)
+        let count = wanted.saturating_sub(one).checked_div(two.saturating_sub(one))? as u64;
+        let payload = self.huge.get(&(k, count)).cloned().or_else(|| with(count)).filter(|payload| payload.len() <= MAX_PAYLOAD)?;
+        Some(self.huge.entry((k, count)).or_insert(payload).clone())
     }
 }
 

@@ -9,7 +9,7 @@ use super::{QUIET, World};
 const LIVE_PHASES: usize = 2;
 
 /// The search ends without a result after this many node events.
-const MOST_EVENTS: u64 = 3000;
+const MOST_EVENTS: u64 = 200_000;
 
 impl World<'_> {
     /// Continues a calm in which the survivors need not decide. The excuse does not cover those that execute no more rounds.
