@@ -181,7 +181,8 @@ impl Datum {
 }
 
 /// The name of a field as it is shown to users: without the prefix that marks the types of `heardof::signatures`.
-pub(crate) fn shown_field(name: &str) -> &str {
+#[doc(hidden)]
+pub fn shown_field(name: &str) -> &str {
     name.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(name)
 }
 

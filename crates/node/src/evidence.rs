@@ -56,14 +56,14 @@ impl Keys for NoKeys {
 /// What a node knows of the signatures of its algorithm.
 #[derive(Debug)]
 pub(crate) struct Signing {
-    pub(crate) statement: Sort,
+    pub(crate) statement: Arc<Sort>,
     pub(crate) keys: Arc<dyn Keys>,
 }
 
 impl Signing {
     /// `None` if `P` has no signatures.
     pub(crate) fn of<P: Process>() -> Option<Box<Signing>> {
-        statement_sort::<P>().map(|statement| Box::new(Signing { statement, keys: Arc::new(NoKeys) }))
+        statement_sort::<P>().map(|statement| Box::new(Signing { statement: statement.into(), keys: Arc::new(NoKeys) }))
     }
 }
 
@@ -117,17 +117,37 @@ impl Dated {
 /// What is known of one statement.
 #[derive(Clone, Default, Debug)]
 struct Known {
-    /// The earliest signature of each signer.
-    signatures: BTreeMap<Pid, Dated>,
+    /// The earliest signature of each signer, in the order of the signers.
+    signatures: Vec<(Pid, Dated)>,
     /// The latest round of a message that has it.
     used_in: u64,
+}
+
+impl Known {
+    fn position(&self, signer: Pid) -> Result<usize, usize> {
+        self.signatures.binary_search_by_key(&signer, |(by, _)| *by)
+    }
+
+    fn get(&self, signer: Pid) -> Option<Dated> {
+        self.position(signer).ok().map(|k| self.signatures[k].1)
+    }
+
+    /// Adds a signature that a message of `round` has.
+    fn insert(&mut self, round: u64, signer: Pid, dated: Dated) {
+        self.used_in = self.used_in.max(round);
+        match self.position(signer) {
+            Ok(k) if dated.round < self.signatures[k].1.round => self.signatures[k].1 = dated,
+            Ok(_) => {}
+            Err(k) => self.signatures.insert(k, (signer, dated)),
+        }
+    }
 }
 
 /// The verified signatures of one instance at one process.
 #[derive(Clone, Debug)]
 pub struct Evidence {
     keys: Arc<dyn Keys>,
-    statement: Sort,
+    statement: Arc<Sort>,
     /// The start of every signed text.
     scope: Vec<u8>,
     n: usize,
@@ -140,13 +160,13 @@ pub struct Evidence {
 
 impl Evidence {
     /// An empty store, for an instance with up to `faulty` Byzantine processes. `statement` is the result of [`statement_sort`].
-    pub fn new(config: &Config, instance: InstanceId, faulty: usize, statement: Sort, keys: Arc<dyn Keys>) -> Evidence {
+    pub fn new(config: &Config, instance: InstanceId, faulty: usize, statement: impl Into<Arc<Sort>>, keys: Arc<dyn Keys>) -> Evidence {
         let mut scope = b"heardof signatures 1".to_vec();
         config.cluster.encode(&mut scope);
         (config.fingerprint, instance).encode(&mut scope);
         let n = config.n;
         let quorum = (0..=n).find(|count| is_quorum(*count, n, faulty)).unwrap_or(n + 1);
-        Evidence { keys, statement, scope, n, quorum, known: BTreeMap::new(), kept: 0 }
+        Evidence { keys, statement: statement.into(), scope, n, quorum, known: BTreeMap::new(), kept: 0 }
     }
 
     /// Verifies the `evidence` of a `value` that belongs to `round`, and remembers it.
@@ -171,11 +191,7 @@ impl Evidence {
         }
         for (statement, signatures) in verified {
             let known = self.known.entry(statement).or_default();
-            known.used_in = known.used_in.max(round);
-            for (signer, dated) in signatures {
-                let earliest = known.signatures.entry(signer).or_insert(dated);
-                *earliest = if dated.round < earliest.round { dated } else { *earliest };
-            }
+            signatures.into_iter().for_each(|(signer, dated)| known.insert(round, signer, dated));
         }
         Ok(())
     }
@@ -205,9 +221,10 @@ impl Evidence {
             for signer in signers {
                 if signatures.len() < self.needed(claim) {
                     let all = || self.known.get(&statement).into_iter().chain(self.known.values());
-                    let other =
-                        all().find_map(|known| known.signatures.get(&signer)).or_else(|| all().find_map(|k| k.signatures.values().next()));
-                    signatures.entry(signer).or_insert(other.copied().unwrap_or(Dated { round, signature: [0; _] }));
+                    let other = all()
+                        .find_map(|known| known.get(signer))
+                        .or_else(|| all().find_map(|k| k.signatures.first().map(|(_, dated)| *dated)));
+                    signatures.entry(signer).or_insert(other.unwrap_or(Dated { round, signature: [0; _] }));
                 }
             }
             write(claim, &signatures.into_iter().collect::<Vec<_>>(), out);
@@ -253,26 +270,24 @@ impl Evidence {
         if dated.round > round {
             return Err(EvidenceError::FromTheFuture);
         }
-        let is_known = self.known.get(statement).and_then(|known| known.signatures.get(&signer)) == Some(&dated);
+        let is_known = self.known.get(statement).and_then(|known| known.get(signer)) == Some(dated);
         let is_valid = is_known || self.keys.verify(signer, &self.text(dated.round, signer, statement), &dated.signature);
         if is_valid { Ok(()) } else { Err(EvidenceError::Invalid) }
     }
 
     /// Signs as `signer`, if that is possible and no signature is known that counts in `round`.
     fn sign(&mut self, round: u64, signer: Pid, statement: &[u8]) {
-        let known = self.known.get(statement).and_then(|known| known.signatures.get(&signer));
+        let known = self.known.get(statement).and_then(|known| known.get(signer));
         if known.is_none_or(|dated| dated.round > round)
             && let Some(signature) = self.keys.sign(signer, &self.text(round, signer, statement))
         {
-            let known = self.known.entry(statement.to_vec()).or_default();
-            known.signatures.insert(signer, Dated { round, signature });
-            known.used_in = known.used_in.max(round);
+            self.known.entry(statement.to_vec()).or_default().insert(round, signer, Dated { round, signature });
         }
     }
 
     /// The known signatures that support a claim in `round`, at most as many as it needs.
     fn signatures(&self, round: u64, claim: Claim<'_>, statement: &[u8]) -> Vec<(Pid, Dated)> {
-        let all = self.known.get(statement).into_iter().flat_map(|known| &known.signatures).map(|(signer, dated)| (*signer, *dated));
+        let all = self.known.get(statement).into_iter().flat_map(|known| &known.signatures).copied();
         let counts = |(by, dated): &(Pid, Dated)| dated.round <= round && !matches!(claim, Claim::Signed(signer, _) if signer != *by);
         all.filter(counts).take(self.needed(claim)).collect()
     }

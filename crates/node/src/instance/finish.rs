@@ -63,6 +63,7 @@ impl<P: Process> Instance<P> {
     pub(super) fn stay_to_help(&mut self, turn: &mut Turn<'_, P>) {
         if let Life::Decided(event) = self.life {
             self.life = Life::Helping(event);
+            self.collect_all_signatures();
             if turn.shared.config.farewell {
                 self.says_farewell(turn);
             }

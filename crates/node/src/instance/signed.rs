@@ -62,11 +62,23 @@ impl<P: Process> Instance<P> {
         Some(&payload[..length??])
     }
 
-    /// Between two phases: forgets the signatures that can no longer be sent.
+    /// Forgets the signatures that can no longer be sent, if there are many.
     pub(super) fn collect_signatures(&mut self) {
-        if let Some(evidence) = self.extra.as_mut().and_then(|extra| extra.evidence.as_mut()).filter(|evidence| evidence.has_grown()) {
+        if self.evidence().is_some_and(|evidence| evidence.has_grown()) {
+            self.collect_all_signatures();
+        }
+    }
+
+    /// The same in any case, for an instance that may never run again.
+    #[inline(never)]
+    pub(super) fn collect_all_signatures(&mut self) {
+        if let Some(evidence) = self.extra.as_mut().and_then(|extra| extra.evidence.as_mut()) {
             evidence.collect(self.round, &self.state.to_datum());
         }
+    }
+
+    fn evidence(&self) -> Option<&Evidence> {
+        self.extra.as_ref()?.evidence.as_deref()
     }
 
     /// Appends the evidence of the state to its durable record.
