@@ -228,6 +228,22 @@ impl Stepper<'_> {
         }
     }
 
+    /// The fewest forged messages with which `update` of `p` is stuck in `row`. Empty if it needs none.
+    pub(crate) fn stopping_forgeries(&mut self, row: &[u32], firsts: &[u32], rule: &Numbered, p: Pid) -> Option<Vec<(Pid, Datum)>> {
+        let (s, _) = self.situation(row, 0).ok().filter(|_| !self.set.fault.is_benign())?;
+        let system = self.system(row, firsts);
+        let choices = self.choices(p, &s, row[p.index()], &rule.rule, rule.number, &Viewed { system: Some(&system) }).ok()?;
+        let choice =
+            choices.iter().filter(|choice| choice.stuck.is_some()).min_by_key(|choice| (choice.mask & !choice.safe).count_ones())?;
+        let draws = (0..=self.set.requests.len()).flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let draws: Vec<Draw> =
+            draws.filter(|draw| s.draws[p.index()].contains(*draw) && choice.coin.is_none_or(|c| c == draw.coin)).collect();
+        let (mailboxes, local) = (self.mailboxes(p.index(), &s, choice.mask, choice.safe), self.now(row[p.index()]));
+        let mailbox = mailboxes.iter().find(|mailbox| draws.iter().any(|draw| self.runs(p, &s, local, mailbox, *draw).is_err()))?;
+        let forged = mailbox.iter().filter(|(q, _)| choice.safe >> q & 1 == 0);
+        Some(forged.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect())
+    }
+
     #[expect(clippy::too_many_arguments, reason = "a situation, a state, a rule, and where the round leads")]
     fn concrete_in(
         &mut self,

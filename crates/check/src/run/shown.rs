@@ -207,7 +207,11 @@ pub(super) fn show_found(
             if matches!(why, Stuck::Sort(_)) {
                 return Err(CheckError::Stuck { function: a.rounds[stepper.round(&row) % stepper.rounds].name.clone(), why });
             }
-            let explanation = format!("{process} has no next state in round {}: {why}", run.rounds.len());
+            let rule = &phases.any[stepper.round(&row) % stepper.rounds];
+            let forged = stepper.stopping_forgeries(&row, &explored.firsts, rule, process).unwrap_or_default();
+            let forged: Vec<String> = forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
+            let cause = if forged.is_empty() { String::new() } else { format!(", after it received the forged {}", forged.join(", ")) };
+            let explanation = format!("{process} has no next state in round {}: {why}{cause}", run.rounds.len());
             run.stuck = Some((process, why));
             ("stuck".into(), "stuck", explanation)
         }

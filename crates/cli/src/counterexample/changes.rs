@@ -59,7 +59,7 @@ fn changed_parts(path: &str, before: &Datum, after: &Datum) -> Vec<String> {
     match (before, after) {
         (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) => {
             for (name, (old, new)) in names.iter().zip(old.iter().zip(new.iter())) {
-                change(&format!("{path}.{name}"), old, new, &mut found);
+                change(&format!("{path}.{}", heardof_core::datum::shown_field(name)), old, new, &mut found);
             }
         }
         (Datum::Tuple(old), Datum::Tuple(new)) => {

@@ -15,7 +15,7 @@ use crate::limit;
 use crate::lower::requests;
 use crate::prove::limits;
 use crate::term::Role;
-use heardof_core::machine::{Machine, Moment};
+use heardof_core::machine::{Interpreted, Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Phase, Pid, Sort};
@@ -62,6 +62,9 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
         Err(error) => return Replay::Not(error.to_string()),
     };
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
+    // A loop over a forged range would not end in compiled code. The interpreter has a limit.
+    let interpreted = overflows.map(|_| Interpreted::new(algorithm.clone()));
+    let machine = interpreted.as_ref().map_or(machine, |interpreted| interpreted);
     let step = Step { reader, machine, k, has_requests, scale };
     let replay = |before: &[Datum], moment: Moments<'_, '_>| match overflows {
         Some((_, function)) => step.overflow(function, before, moment),

@@ -23,17 +23,13 @@ pub(super) fn place(condition: &str) -> Option<(&str, Function)> {
     functions.into_iter().find(|(name, _)| *name == function).map(|(_, function)| (round, function))
 }
 
-fn is_overflow(stuck: &Stuck) -> bool {
-    matches!(stuck, Stuck::Overflow | Stuck::Underflow) || matches!(stuck, Stuck::Panic(message) if message.contains("overflow"))
-}
-
 impl Step<'_> {
     /// The formulas have a smaller word than the program, so a program that does not overflow shows no defect of the prover.
     pub(super) fn overflow(&self, function: Function, before: &[Datum], moment: Moments<'_, '_>) -> Result<Replay, String> {
         let mut obstacle = "the program does not overflow with these numbers".to_string();
         for p in Pid::all(before.len()).filter(|p| !self.reader.is_faulty(*p) && self.machine.halted(&before[p.index()]) != Ok(true)) {
             match self.stuck(function, p, before, moment) {
-                Ok(Some(stuck)) if is_overflow(&stuck) => return Ok(Replay::Same),
+                Ok(Some(Stuck::Overflow | Stuck::Underflow)) => return Ok(Replay::Same),
                 Ok(Some(stuck)) => obstacle = format!("{p} is stuck: {stuck}"),
                 Ok(None) => {}
                 Err(why) => obstacle = why,
