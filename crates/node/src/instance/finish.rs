@@ -145,7 +145,7 @@ impl<P: Process> Instance<P> {
         self.note_finished(turn.shared, from);
         if !turn.shared.passes_on::<P>() || !theirs.settled() {
             turn.shared.counters.decisions_known += 1;
-        } else if self.distrusts() && !(injected(Bug::OneDecisionRetires) && !self.is_undecided()) {
+        } else if self.distrusts() && (self.is_undecided() || !injected(Bug::OneDecisionRetires)) {
             self.receive_claim(turn, from, &theirs);
         } else if let Life::Decided(_) = self.life {
             // It was completing the phase for the others, which can now get the decision instead.
