@@ -14,10 +14,9 @@
 //! Section 2.
 
 use super::eval::{Eval, trouble};
-use super::ranges::Provenance;
 use super::symbols::{Declared, Symbols};
 use super::value::{Faults, Mailbox, Value};
-use super::world::{Fact, Lowered, Place, World};
+use super::world::{Fact, Lowered, Place, Provenance, World};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term};

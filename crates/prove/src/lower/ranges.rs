@@ -16,7 +16,7 @@
 use super::eval::Eval;
 use super::symbols::Symbols;
 use super::words::{Number, Numbers, bounds, is_signed};
-use super::world::{Fact, World};
+use super::world::{Fact, Provenance, Ranges, World};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
@@ -31,26 +31,6 @@ pub(crate) const LARGE_VALUE: i64 = 1 << 47;
 pub(crate) const LEAST_LARGE: i64 = 1 << 34;
 /// `large` times this factor is 2^63.
 const SIGNED_FACTOR: i64 = 1 << 16;
-
-/// What range conditions need.
-pub(super) struct Ranges {
-    /// Numbers of words are more than values in an order: see `words`.
-    pub(super) words_matter: bool,
-    forged: ForgedNumbers,
-    /// The symbol, if the algorithm calculates with forged numbers.
-    pub(super) large: Option<Fun>,
-    /// The bounds of other symbols in terms of `large`.
-    pub(super) facts: Vec<Fact>,
-}
-
-/// Where the numbers of some symbols come from.
-#[derive(Clone, Copy)]
-pub(super) enum Provenance {
-    Trusted,
-    Forged,
-    /// Each field is forged or not, as the analysis has found.
-    State,
-}
 
 impl Ranges {
     pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {

@@ -7,7 +7,6 @@
 //! A [`Fact`] is what is known of a symbol by its definition: the axiom of an aggregate, the range of a natural number, the kernel
 //! after a round. A condition assumes the facts about exactly the symbols it mentions.
 
-use super::ranges::{Provenance, Ranges};
 use super::reserved::Reserved;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
@@ -18,6 +17,7 @@ use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
+use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Effects, Round, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,6 +76,26 @@ pub(super) struct LatticeSymbols {
     /// The joins over all processes, and the variable that they are over.
     pub(super) joins: Vec<(Mailbox, Value)>,
     pub(super) joining: Option<Var>,
+}
+
+/// What range conditions need: see `ranges`.
+pub(super) struct Ranges {
+    /// Numbers of words are more than values in an order: see `words`.
+    pub(super) words_matter: bool,
+    pub(super) forged: ForgedNumbers,
+    /// The symbol for 2^47, if the algorithm calculates with forged numbers.
+    pub(super) large: Option<Fun>,
+    /// The bounds of other symbols in terms of `large`.
+    pub(super) facts: Vec<Fact>,
+}
+
+/// Where the numbers of some symbols come from.
+#[derive(Clone, Copy)]
+pub(super) enum Provenance {
+    Trusted,
+    Forged,
+    /// Each field is forged or not, as the analysis has found.
+    State,
 }
 
 /// Everything that the formulas of an algorithm share.

@@ -70,7 +70,7 @@ pub fn replay_within(problem: &Problem, machine: &dyn Machine, condition: &Condi
         Some((_, function)) => step.overflow(function, before, moment),
         None => step.replay(before, moment),
     };
-    let replayed = limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(&replay) {
+    let replayed = limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(replay) {
         Ok(Replay::Different(_)) if names_no_process(problem, model, round) => Err("the id in `Pid::new` is out of range".into()),
         replayed => replayed,
     });
@@ -103,7 +103,7 @@ type Moments<'f, 'm> = &'f dyn Fn(Pid) -> Moment<'m>;
 
 impl Step<'_> {
     /// Calls `replay` with the states before the round.
-    fn in_first_state(&self, replay: &dyn Fn(&[Datum], Moments<'_, '_>) -> Result<Replay, String>) -> Result<Replay, String> {
+    fn in_first_state(&self, replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<Replay, String>) -> Result<Replay, String> {
         let algorithm = self.machine.algorithm();
         let n = self.reader.model.n as usize;
         let (phase, round) = self.when();
