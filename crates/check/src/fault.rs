@@ -160,8 +160,8 @@ pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
         }
         if round.message.has_signatures() {
             names = vec![format!("each {} whose signatures are valid", round.message)];
-        }
-        if !names.is_empty() && round.message.has_text_or_map() {
+            names.extend(round.message.any(&|part| *part == Sort::Text).then(|| "but no string".into()));
+        } else if !names.is_empty() && round.message.has_text_or_map() {
             names.push("but no string or map".into());
         }
         let names = if names.is_empty() { format!("no enumerated {}", round.message) } else { names.join(", ") };

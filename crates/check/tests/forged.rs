@@ -101,6 +101,7 @@ fn the_adversary_has_exactly_the_valid_signatures() {
         ("a certificate needs two correct signers", Case { claim: "s[i].seen.is_none() || s[i].seen == Some(7) && s.count(|j| s[j].input) >= 2", ..CERTIFIED }, 4, 1, true),
         ("the faulty member completes it", Case { claim: "s[i].seen.is_none() || s.count(|j| s[j].input) >= 3", ..CERTIFIED }, 4, 1, false),
         ("inside other types", Case { message: "(bool, Vec<Option<Certificate<u8>>>)", update: "if mailbox.any(|m| m.0 && m.1.len() == 2 && m.1.iter().all(|c| c.is_some())) { p.seen = Some(7); }", ..SEVEN }, 2, 1, false),
+        ("inside a map", Case { message: "Map<Pid, Signed<u8>>", update: "if mailbox.any(|m| m.get(&ctx.id()).is_some_and(|s| *s.value() == 7)) { p.seen = Some(7); }", ..SEVEN }, 2, 1, false),
         ("a faulty member signs the largest number", Case { update: "p.seen = mailbox.max().map(|m| m.value().saturating_add(1));", claim: "s[i].seen != Some(255)", ..BASE }, 2, 1, false),
         ("but has no certificate of it", Case { update: "p.seen = mailbox.max().map(|c| c.value() + 1);", claim: "true", ..CERTIFIED }, 2, 1, true),
     ];

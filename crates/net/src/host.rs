@@ -136,13 +136,16 @@ impl Identity {
                  or assume = [{AUTHENTIC_LINKS:?}] if the network authenticates senders"
             )));
         }
+        // Processes with different public keys would lose each other's messages, so they refuse each other as for different parameters.
+        let keys = crate::keys::digest::<P>(cluster)?.map(|digest| format!(" and signers.pem {digest:016x}"));
+        let parameters = format!("{}{}", parameters.to_datum(), keys.unwrap_or_default());
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
-        Ok(Identity { header: header::<P>(cluster, me, fingerprint, &parameters), greeting, liars })
+        Ok(Identity { header: header(cluster, me, fingerprint, &parameters), greeting, liars })
     }
 }
 
-fn header<P: Process>(cluster: &Cluster, me: Pid, fingerprint: u64, parameters: &P::Parameters) -> wire::Header {
-    let world = format!("{fingerprint:016x} {} {}", cluster.n(), parameters.to_datum());
+fn header(cluster: &Cluster, me: Pid, fingerprint: u64, parameters: &str) -> wire::Header {
+    let world = format!("{fingerprint:016x} {} {parameters}", cluster.n());
     let (cluster, fingerprint) = (digest_bytes(cluster.name.as_bytes()), digest_bytes(world.as_bytes()));
     wire::Header { cluster, fingerprint, sender: me }
 }

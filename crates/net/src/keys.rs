@@ -6,9 +6,10 @@
 //! ```
 
 use crate::load::cpu_time;
-use crate::tls::{certificate_files, unreadable};
+use crate::tls::{certificate_files, read_pem, unreadable};
 use crate::{Cluster, NetError};
 use heardof_core::process::Process;
+use heardof_core::value::digest_bytes;
 use heardof_core::{Faults, Pid};
 use heardof_node::{Keys, Node, Signature, statement_sort};
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
@@ -55,20 +56,22 @@ impl Keys for Ed25519Keys {
     }
 }
 
-/// Reads the keys of process `me`.
-///
-/// # Errors
-/// If a file is missing or has no such keys, or the files do not belong together.
-pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetError> {
-    let (signers, private) = (cluster.certificates.join(SIGNERS), private_file(cluster, me));
-    let fail = |path: &Path, why: String| NetError::Certificate { path: path.into(), why };
-    let read = |path: &Path| match std::fs::read(path) {
-        Ok(bytes) => Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec()),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            Err(fail(path, "the algorithm has signatures, but this file is missing; `heardof certificates` creates the keys".into()))
-        }
-        Err(error) => Err(NetError::File { path: path.into(), error }),
-    };
+fn fail(path: &Path, why: String) -> NetError {
+    NetError::Certificate { path: path.into(), why }
+}
+
+fn read(path: &Path) -> Result<Vec<u8>, NetError> {
+    if !path.exists() {
+        let remedy =
+            "copy it from where `heardof certificates` has created the keys of this cluster, or run that command if there are none";
+        return Err(fail(path, format!("the algorithm has signatures, but this file is missing; {remedy}")));
+    }
+    read_pem(path)
+}
+
+/// The public keys, by process.
+fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
+    let signers = cluster.certificates.join(SIGNERS);
     let key = |found: Result<SubjectPublicKeyInfoDer<'_>, _>| {
         let der = found.map_err(|error| unreadable(&signers, error, "public keys"))?;
         let key = der.strip_prefix(&PUBLIC_PREFIX).and_then(|key| <[u8; 32]>::try_from(key).ok());
@@ -78,23 +81,41 @@ pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetErro
     if public.len() != cluster.n() {
         return Err(fail(&signers, format!("expected {} public keys in PEM, one for each process, found {}", cluster.n(), public.len())));
     }
-    if let Some(twice) = (0..public.len()).find(|k| public[..*k].contains(&public[*k])) {
-        return Err(fail(&signers, format!("p{twice} has the key of another process, which could then sign for both")));
+    match (0..public.len()).find(|k| public[..*k].contains(&public[*k])) {
+        Some(twice) => Err(fail(&signers, format!("p{twice} has the key of another process, which could then sign for both"))),
+        None => Ok(public),
     }
+}
+
+/// Reads the keys of process `me`.
+///
+/// # Errors
+/// If a file is missing or has no such keys, or the files do not belong together.
+pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetError> {
+    let (public, private) = (public_keys(cluster)?, private_file(cluster, me));
     let der = PrivatePkcs8KeyDer::from_pem_slice(&read(&private)?).map_err(|error| unreadable(&private, error, "a private key"))?;
     let own = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());
-    let own = own.map_err(|error| fail(&private, format!("expected an Ed25519 key: {error}")))?;
+    let own = own.map_err(|_| fail(&private, "expected an Ed25519 key".into()))?;
     if public.get(me.index()).is_none_or(|key| key != own.public_key().as_ref()) {
         return Err(fail(&private, format!("this is not the key that {SIGNERS} has for {me}")));
     }
     Ok(Arc::new(Ed25519Keys { me, own, public }))
 }
 
-/// Gives the node its keys if the algorithm has signatures, unless the cluster's parameters admit no faulty process.
+/// Whether the algorithm has signatures, and the cluster's parameters admit a faulty process.
+fn needs_keys<P: Process>(cluster: &Cluster) -> bool {
+    let is_benign = |given| matches!(P::faults(&given), Faults::Benign | Faults::Byzantine { at_most: 0 });
+    statement_sort::<P>().is_some() && !cluster.parameters().is_ok_and(is_benign)
+}
+
+/// A digest of the public keys, if they are needed.
+pub(crate) fn digest<P: Process>(cluster: &Cluster) -> Result<Option<u64>, NetError> {
+    needs_keys::<P>(cluster).then(|| Ok(digest_bytes(public_keys(cluster)?.as_flattened()))).transpose()
+}
+
+/// Gives the node its keys, if they are needed.
 pub(crate) fn equip<P: Process>(node: &mut Node<P>, cluster: &Cluster, me: Pid) -> Result<(), NetError> {
-    let is_benign =
-        || cluster.parameters().is_ok_and(|given| matches!(P::faults(&given), Faults::Benign | Faults::Byzantine { at_most: 0 }));
-    if statement_sort::<P>().is_some() && !is_benign() {
+    if needs_keys::<P>(cluster) {
         node.set_keys(signing_keys(cluster, me)?);
     }
     Ok(())
@@ -169,12 +190,17 @@ mod tests {
             fs::write(&signers, text).expect("written");
             assert!(error().contains(words), "{}", error());
         }
+        let wide: Vec<u8> = format!("\u{feff}{public}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for (bytes, words) in [(&wide[..], "UTF-16"), (&public.as_bytes()[..50], "ends within")] {
+            fs::write(&signers, bytes).expect("written");
+            assert!(error().contains(words), "{}", error());
+        }
         fs::write(&signers, format!("\u{feff}{}", public.replace('\n', "\r\n"))).expect("written");
         assert_eq!(error(), "");
         fs::rename(private_file(&cluster, q), private_file(&cluster, p)).expect("renamed");
         assert!(error().contains("not the key that signers.pem has for p0"), "{}", error());
         [signers, private_file(&cluster, p)].iter().for_each(|file| fs::remove_file(file).expect("removed"));
-        assert!(error().contains("`heardof certificates` creates"), "{}", error());
+        assert!(error().contains("this file is missing"), "{}", error());
         make_certificates(&cluster).expect("it adds the signing keys");
         assert_eq!(error(), "");
         fs::remove_dir_all(&cluster.certificates).expect("removed");

@@ -11,7 +11,7 @@ use crate::clock::now;
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::algorithm_name;
-use heardof_core::value::{Value, decode_all, encoded};
+use heardof_core::value::{decode_all, encoded};
 use heardof_node::wire::{self, Header, VERSION};
 use std::collections::VecDeque;
 use std::fmt;
@@ -142,9 +142,8 @@ pub(crate) struct Greeting {
 }
 
 impl Greeting {
-    pub(crate) fn of<P: Process>(cluster: &str, fingerprint: u64, n: usize, parameters: &P::Parameters) -> Greeting {
-        let parameters = parameters.to_datum().to_string();
-        Greeting { cluster: shown(cluster), algorithm: algorithm_name::<P>(), fingerprint, n, parameters: shown(&parameters) }
+    pub(crate) fn of<P: Process>(cluster: &str, fingerprint: u64, n: usize, parameters: &str) -> Greeting {
+        Greeting { cluster: shown(cluster), algorithm: algorithm_name::<P>(), fingerprint, n, parameters: shown(parameters) }
     }
 
     pub(crate) fn bytes(&self) -> Vec<u8> {

@@ -165,7 +165,7 @@ impl Credentials {
             roots.add(root).map_err(|error| NetError::Certificate { path: authority.into(), why: error.to_string() })?;
         }
         let chain = certificates(certificate)?;
-        let key = PrivateKeyDer::from_pem_file(key).map_err(|error| unreadable(key, error, "a private key"))?;
+        let key = PrivateKeyDer::from_pem_slice(&read_pem(key)?).map_err(|error| unreadable(key, error, "a private key"))?;
         Ok(Credentials { roots: roots.into(), chain, key })
     }
 }
@@ -184,11 +184,20 @@ pub(crate) fn anybody(folder: &Path) -> Result<Arc<ClientConfig>, NetError> {
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
-    let read = CertificateDer::pem_file_iter(path).and_then(|found| found.collect::<Result<Vec<_>, _>>());
+    let read = CertificateDer::pem_slice_iter(&read_pem(path)?).collect::<Result<Vec<_>, _>>();
     match read {
         Ok(found) if found.is_empty() => Err(unreadable(path, pem::Error::NoItemsFound, "a certificate")),
         other => other.map_err(|error| unreadable(path, error, "a certificate")),
     }
+}
+
+/// The text of a PEM file, without a byte-order mark.
+pub(crate) fn read_pem(path: &Path) -> Result<Vec<u8>, NetError> {
+    let bytes = fs::read(path).map_err(|error| NetError::File { path: path.into(), error })?;
+    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [b'-' | b'p', 0, ..] | [0, b'-' | b'p', ..]) {
+        return Err(NetError::Certificate { path: path.into(), why: "expected PEM in ASCII or UTF-8, found UTF-16".into() });
+    }
+    Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec())
 }
 
 pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetError {
@@ -196,6 +205,9 @@ pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetE
     match error {
         pem::Error::Io(error) => NetError::File { path, error },
         pem::Error::NoItemsFound => NetError::Certificate { path, why: format!("expected {expected} in PEM, found none") },
+        pem::Error::MissingSectionEnd { .. } => {
+            NetError::Certificate { path, why: format!("expected {expected} in PEM, but the file ends within one") }
+        }
         other => NetError::Certificate { path, why: format!("expected {expected} in PEM: {other}") },
     }
 }

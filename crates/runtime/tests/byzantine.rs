@@ -63,6 +63,15 @@ fn tendermint_agrees_beside_a_faulty_member() {
 }
 
 #[test]
+fn processes_with_different_public_keys_refuse_each_other() {
+    let [own, other] = ["own-keys", "other-keys"].map(site);
+    let mut foreign = own.cluster.clone();
+    foreign.certificates.clone_from(&other.cluster.certificates);
+    let fingerprint = |cluster| heardof_net::frame_header::<Hotstuff<u64>>(cluster, Pid::new(0), 1).unwrap().fingerprint;
+    assert_ne!(fingerprint(&own.cluster), fingerprint(&foreign));
+}
+
+#[test]
 fn a_process_without_its_signing_key_does_not_start() {
     let site = site("keyless");
     std::fs::remove_file(site.cluster.certificates.join("p1.sign")).unwrap();

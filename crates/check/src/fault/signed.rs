@@ -44,11 +44,11 @@ impl Forger<'_> {
 
     /// The values of `sort` within the bounds whose signatures are valid.
     pub(crate) fn values(&self, sort: &Sort) -> Result<Vec<Datum>, TooMany> {
-        if !sort.has_signatures() {
+        if !sort.has_signatures() && !sort.any(&|part| matches!(part, Sort::Map(..)) && part.as_sequence().is_none()) {
             let count = limited(sort.count(self.bounds))?;
             return sort.try_enumerate(self.bounds, MAX_SIGNED_FORGERIES).or_else(|error| match error {
                 EnumerationError::TooMany { count } => Err(TooMany(count)),
-                // As without signatures: strings and maps are not forged, and the other variants are.
+                // As without signatures: strings are not forged, and the other variants are.
                 _ => Ok(if count == 0 { vec![] } else { sort.enumerate(self.bounds) }),
             });
         }
@@ -89,10 +89,25 @@ impl Forger<'_> {
                 let subset = |mask: usize| elements.iter().enumerate().filter(move |(k, _)| mask >> k & 1 == 1).map(|(_, d)| d.clone());
                 all.extend((0..subsets).map(|mask| Datum::set(subset(mask))));
             }
-            // Maps are not enumerated, and no other sort has signatures.
+            Sort::Map(key, value) => all = self.maps(key, value)?,
+            // No other sort has signatures or maps.
             _ => {}
         }
         limited(all.len() as u128).map(|_| all)
+    }
+
+    /// The maps with at most as many entries as an enumerated `Vec`.
+    fn maps(&self, key: &Sort, value: &Sort) -> Result<Vec<Datum>, TooMany> {
+        let (mut all, values) = (vec![vec![]], self.values(value)?);
+        for key in self.values(key)? {
+            let short: Vec<Vec<(Datum, Datum)>> =
+                all.iter().filter(|entries: &&Vec<_>| entries.len() < self.bounds.length()).cloned().collect();
+            limited(all.len() as u128 + short.len() as u128 * values.len() as u128)?;
+            for entries in short {
+                all.extend(values.iter().map(|value| [&entries[..], &[(key.clone(), value.clone())]].concat()));
+            }
+        }
+        Ok(all.into_iter().map(Datum::map).collect())
     }
 
     /// The statements within the bounds, and those that a correct process has signed.
