@@ -3,6 +3,7 @@
 /// The items of `heardof::signatures`.
 #[doc(hidden)]
 #[macro_export]
+#[allow(clippy::crate_in_macro_def, reason = "only `heardof` expands it")]
 macro_rules! signatures_library {
     () => {
         use crate::language::*;
