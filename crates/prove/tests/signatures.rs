@@ -13,7 +13,7 @@ use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::time::Duration;
 
-const BYZANTINE: &str = "Faults::Byzantine { at_most: *f }";
+const BYZANTINE: &str = "Faults::Byzantine { at_most: q.f }";
 
 /// An algorithm that sends the field `held`. The claim is about the states `old` and `new` of a correct process. `{signed}` in it stands
 /// for "a correct process had signed the statement in `got` before the round".
@@ -24,23 +24,29 @@ fn algorithm(faults: &str, statement: &str, message: &str, update: &str, claim: 
         use heardof::signatures::{{Certificate, Signed, SigningKey}};
         type T = {statement};
         #[derive(Data)]
+        pub struct Q {{ pub f: usize }}
+        #[derive(Data)]
         pub enum Mixed {{ Plain(T), One(Signed<T>), Many(bool, Certificate<T>) }}
         #[derive(State)]
-        #[parameters(usize)]
-        pub struct P {{ pub x: T, pub key: SigningKey<T>, pub held: Option<{message}>, pub got: Option<T>, pub signer: Pid }}
+        #[parameters(Q)]
+        pub struct P {{
+            pub x: T, pub key: SigningKey<T>, pub own: Option<Signed<T>>, pub held: Option<{message}>, pub got: Option<T>, pub signer: Pid,
+        }}
         #[process]
         impl Process for P {{
             type Input = T;
             type Rounds = (R,);
-            fn init(x: T, ctx: &Context<usize>) -> Self {{ Self {{ x, key: SigningKey::new(), held: None, got: None, signer: ctx.id() }} }}
-            fn faults(f: &usize) -> Faults {{ {faults} }}
+            fn init(x: T, ctx: &Context<Q>) -> Self {{
+                Self {{ x, key: SigningKey::new(), own: None, held: None, got: None, signer: ctx.id() }}
+            }}
+            fn faults(q: &Q) -> Faults {{ {faults} }}
         }}
         pub struct R;
         #[round]
         impl Round<P> for R {{
             type Message = {message};
-            fn send(p: &P, _ctx: &Context<usize>) -> Outbox<Self::Message> {{ broadcast_some(&p.held) }}
-            fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<usize>) {{
+            fn send(p: &P, _ctx: &Context<Q>) -> Outbox<Self::Message> {{ broadcast_some(&p.held) }}
+            fn update(p: &mut P, mailbox: &Mailbox<Self::Message>, ctx: &Context<Q>) {{
                 p.got = None;
                 if let Some(m) = mailbox.from(ctx.coordinator()) {{ {update} }}
             }}
@@ -48,7 +54,7 @@ fn algorithm(faults: &str, statement: &str, message: &str, update: &str, claim: 
         #[spec]
         impl P {{
             #[resilience]
-            fn enough(n: usize, f: &usize) -> bool {{ n > *f }}
+            fn enough(n: usize, q: &Q) -> bool {{ n > q.f }}
             #[property]
             fn claim(before: &System<Self>, s: &System<Self>) -> bool {{
                 s.forall(|i| {{ let (old, new) = (&before[i], &s[i]); {claim} }})
@@ -63,7 +69,7 @@ const SHAPES: &[(&str, &str)] = &[
     ("()", "Signed<T>"),
     ("Pid", "Certificate<T>"),
     ("bool", "(Option<Signed<T>>, Option<Certificate<T>>)"),
-    ("(Phase, Option<bool>)", "Mixed"),
+    ("Option<Phase>", "Mixed"),
     ("bool", "Vec<Mixed>"),
     ("bool", "[Signed<T>; 2]"),
     ("usize", "Set<Signed<T>>"),
@@ -74,15 +80,20 @@ const SHAPES: &[(&str, &str)] = &[
 #[test]
 fn the_formulas_admit_what_the_checker_admits() {
     for (statement, message) in SHAPES {
-        let algorithm =
-            algorithm(BYZANTINE, statement, message, "p.held = Some(m.clone()); p.key.sign(p.x.clone(), ctx);", "old.x == new.x");
+        let algorithm = algorithm(
+            BYZANTINE,
+            statement,
+            message,
+            "p.held = Some(m.clone()); p.own = Some(p.key.sign(p.x.clone(), ctx));",
+            "old.x == new.x",
+        );
         let lowering = lower_within(&algorithm, Duration::MAX);
         assert!(lowering.problem.conditions.iter().all(|condition| condition.missing.is_empty()), "{message}");
         let report = cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(60));
         let report = report.unwrap_or_else(|found| panic!("{message}: {found}"));
         for name in ["signatures in held", "signatures in forged messages of R"] {
-            let is_exercised = report.formulas.iter().any(|tally| tally.name == name && tally.held > 0 && tally.failed > 0);
-            assert!(is_exercised, "{message}, {name}: {report:?}");
+            let tally = report.formulas.iter().find(|tally| tally.name == name);
+            assert!(tally.is_some_and(|tally| tally.held > 0 && tally.failed > 0), "{message}, {name}: {tally:?} in {report}");
         }
     }
 }
@@ -90,7 +101,7 @@ fn the_formulas_admit_what_the_checker_admits() {
 #[test]
 fn the_cross_check_notices_another_quorum() {
     let with = |faults| algorithm(faults, "bool", "Certificate<T>", "p.held = Some(m.clone());", "old.x == new.x");
-    let lowering = lower_within(&with("Faults::Byzantine { at_most: *f + 1 }"), Duration::MAX);
+    let lowering = lower_within(&with("Faults::Byzantine { at_most: q.f + 1 }"), Duration::MAX);
     let found = cross_check(&lowering, &Interpreted::new(with(BYZANTINE)), &Options::default()).expect_err("the quorums differ");
     assert!(found.formula.starts_with("signatures in") && found.mismatch == Mismatch::Value(true), "{found}");
 }
@@ -130,7 +141,7 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
         "u64",
         "Certificate<T>",
         TAKE,
-        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) > s.n() + *s.parameters())",
+        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) > s.n() + s.parameters().f)",
         Refuted,
     ),
     (
@@ -138,11 +149,11 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
         "u64",
         "Certificate<T>",
         TAKE,
-        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) + *s.parameters() > s.n())",
+        "new.got.as_ref().is_none_or(|t| 2 * s.count(|j| before[j].key.has_signed(t)) + s.parameters().f > s.n())",
         Certified,
     ),
     // What is signed in a round cannot be forwarded in that round.
-    (BYZANTINE, "u64", "Certificate<T>", "p.got = Some(*m.value()); p.key.sign(*m.value(), ctx);", "{signed}", Certified),
+    (BYZANTINE, "u64", "Certificate<T>", "p.got = Some(*m.value()); p.own = Some(p.key.sign(*m.value(), ctx));", "{signed}", Certified),
     // A certificate says nothing about the value beside it.
     (BYZANTINE, "u64", "(T, Certificate<T>)", "p.got = Some(m.0);", "{signed}", Refuted),
     (BYZANTINE, "u64", "(T, Certificate<T>)", "p.got = Some(m.0).filter(|t| t == m.1.value());", "{signed}", Certified),
@@ -167,7 +178,7 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
 fn claims_get_their_verdicts() {
     let checker = match locate(&Choice::Z3) {
         Ok(Choice::At(program)) => SolverProgram::z3(program, 60),
-        Ok(_) => SolverProgram::z3("z3".into(), 60),
+        Ok(_) => SolverProgram::z3("z3", 60),
         Err(error) => return not_tested(error),
     };
     let settings = Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };

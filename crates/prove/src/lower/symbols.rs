@@ -116,8 +116,13 @@ pub(crate) fn field_name(name: &str, of: &Data, field: &str) -> String {
     match name {
         "" => field.into(),
         _ if of.as_btree().is_some() => name.into(),
-        _ => format!("{name}_{field}"),
+        _ => format!("{name}_{}", shown_field(field)),
     }
+}
+
+/// The name of a field as values print it. The private fields of `heardof::signatures` have a reserved prefix.
+pub(crate) fn shown_field(field: &str) -> &str {
+    field.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(field)
 }
 
 impl Length {

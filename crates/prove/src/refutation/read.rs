@@ -4,7 +4,7 @@
 //! [`Datum::parse`](heardof_core::Datum::parse) reads what is written here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
-use crate::lower::record::{Reserved, field_name, key_parts};
+use crate::lower::record::{Reserved, field_name, key_parts, shown_field};
 use crate::term::{Fun, Terms};
 use heardof_core::{Pid, Sort};
 
@@ -149,7 +149,9 @@ fn is_scalar(element: &Sort) -> bool {
 /// A struct or a variant as Rust writes it: `Limits`, `At(3)` or `Range { from: 1, to: 2 }`.
 fn record(of: &str, fields: &[(&'static str, Sort)], text: &mut dyn FnMut(&str, &Sort) -> String) -> String {
     let is_tuple = fields.first().is_some_and(|(field, _)| *field == "0");
-    let part = |(field, sort): &(&'static str, Sort)| if is_tuple { text(field, sort) } else { format!("{field}: {}", text(field, sort)) };
+    let part = |(field, sort): &(&'static str, Sort)| {
+        if is_tuple { text(field, sort) } else { format!("{}: {}", shown_field(field), text(field, sort)) }
+    };
     let parts = fields.iter().map(part).collect::<Vec<_>>().join(", ");
     match (fields.is_empty(), is_tuple) {
         (true, _) => of.to_string(),
