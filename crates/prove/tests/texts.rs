@@ -25,7 +25,8 @@ fn mutants_are_covered() {
     let registry = heardof_catalogue::registry();
     for entry in registry.right().filter(|entry| registry.gap(&entry.name).is_none()) {
         // An algorithm with collections has hundreds of mutants, each with hundreds of conditions.
-        let stride = if entry.machine.algorithm().state.any(&|sort| matches!(sort, heardof_core::Sort::Map(..))) { 25 } else { 1 };
+        let state = &entry.machine.algorithm().state;
+        let stride = if state.has_signatures() || state.any(&|sort| matches!(sort, heardof_core::Sort::Map(..))) { 25 } else { 1 };
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;
             gaps.extend(lower(&mutant.algorithm).uncovered.into_iter().map(|gap| format!("{}: {gap}", mutant.id)));

@@ -2,7 +2,7 @@
 //!
 //! The proofs reason about cardinalities; the search here expands every formula for n processes and knows nothing of them. Up to n = 2 in
 //! the ordinary tests; `UNREFUTED=4 cargo test --release -p heardof-prove --test unrefuted -- --nocapture` looks at n = 1..4.
-//! Only that longer run includes the algorithms with sequences and maps, for which `prove` itself searches small counterexamples first.
+//! Only that longer run includes the algorithms with collections or keys, for which `prove` itself searches small counterexamples first.
 
 use heardof_core::Sort;
 use heardof_prove::condition::Condition;
@@ -36,7 +36,7 @@ fn look(next: &AtomicUsize, to: u32) {
         Err(error) => return not_tested(error),
     };
     let registry = heardof_catalogue::registry();
-    let is_due = |state: &Sort| to > LARGEST || !state.any(&|sort| matches!(sort, Sort::Map(..)));
+    let is_due = |state: &Sort| to > LARGEST || !(state.has_signatures() || state.any(&|sort| matches!(sort, Sort::Map(..))));
     let proved = registry.right().filter(|entry| registry.gap(&entry.name).is_none());
     let proved: Vec<_> = proved.filter(|entry| is_due(&entry.machine.algorithm().state)).collect();
     while let Some(entry) = proved.get(next.fetch_add(1, Ordering::Relaxed)) {

@@ -20,6 +20,7 @@ fn each_has_a_text() {
         ("ben_or_silent_heard", 2),
         ("ben_or_two_votes", 2),
         ("byzantine_ben_or_lemma8", 2),
+        ("hotstuff_unchecked_step", 8),
         ("ibft_deadlock", 3),
         ("ibft_small_quorum", 3),
         ("k_set_flood_min_early", 1),
@@ -41,6 +42,7 @@ fn each_has_a_text() {
         ("raft_no_previous_term", 5),
         ("raft_stale_candidate", 5),
         ("short_last_voting_slow", 3),
+        ("tendermint_stale_polka", 3),
         ("two_phase_commit_published", 3),
         ("two_phase_commit_timeout", 3),
         ("zyzzyva", 2),
@@ -106,7 +108,11 @@ const BYZANTINE: [(&str, usize, usize, &str); 3] =
 /// What takes more processes than any tool reaches; a test of its own runs the counterexample.
 const OUT_OF_REACH: [&str; 1] = ["ate_low_threshold"];
 /// The name, the condition that the prover refutes, and the n of the counterexample: out of reach of the checker.
-const REFUTED: [(&str, &str, usize); 1] = [("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11)];
+const REFUTED: [(&str, &str, usize); 3] = [
+    ("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11),
+    ("hotstuff_unchecked_step", "inductive/Decide/loyal.3", 1),
+    ("tendermint_stale_polka", "inductive/Propose/loyal.2", 1),
+];
 /// The same of what the checker finds, too.
 const REFUTED_TOO: [(&str, &str, usize); 7] = [
     ("abd_no_write_back", "inductive/Acknowledge/at_a_majority", 2),
