@@ -262,9 +262,11 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
             report(k + 1, "macros emit only paths under `::heardof::__private`".into());
         }
         // One algorithm may go on where another ends.
-        let is_ours = |code: &str| code == "use heardof::prelude::*;" || code.starts_with("use crate::");
+        let is_ours = |code: &str| {
+            code == "use heardof::prelude::*;" || ["use crate::", "use heardof::signatures::"].iter().any(|start| code.starts_with(start))
+        };
         if is_algorithm && code.trim_start().starts_with("use ") && !is_ours(code.trim()) {
-            report(k + 1, "an algorithm imports `heardof::prelude::*`, other algorithms, and nothing else".into());
+            report(k + 1, "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, other algorithms, and nothing else".into());
         }
         let names_them = file.starts_with("xtask/");
         if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep"))) {

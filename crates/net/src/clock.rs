@@ -8,6 +8,12 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
+/// The CPU time of this process so far, where the system tells it in nanoseconds.
+pub(crate) fn cpu_time() -> Option<Duration> {
+    let text = std::fs::read_to_string("/proc/self/schedstat").ok()?;
+    text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
+}
+
 /// Wall-clock milliseconds since 1970. The value may jump, so use it only for times that users specify, such as the expiry of a key.
 #[expect(clippy::disallowed_types, reason = "see above")]
 pub fn unix_time() -> u64 {

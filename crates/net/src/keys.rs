@@ -5,7 +5,7 @@
 //!   p0.sign       the private key of process 0 (PKCS #8 in PEM)
 //! ```
 
-use crate::load::cpu_time;
+use crate::clock::cpu_time;
 use crate::tls::{certificate_files, read_pem, unreadable};
 use crate::{Cluster, NetError};
 use heardof_core::process::Process;

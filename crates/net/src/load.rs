@@ -8,6 +8,7 @@
 //! Nothing is batched: every value has an instance of its own. The latency of an instance is the time from its proposal until the proposer
 //! knows the decision.
 
+use crate::clock::cpu_time;
 use crate::{Cluster, NetError, ServeOptions, Served, Service, serve};
 use hdrhistogram::Histogram;
 use heardof_core::Pid;
@@ -203,10 +204,4 @@ impl<P: Process> Service<P> for Bench<'_, P> {
 
 fn nanos(duration: Duration) -> u64 {
     duration.as_nanos() as u64
-}
-
-/// The CPU time of this process so far, where the system tells it in nanoseconds.
-pub(crate) fn cpu_time() -> Option<Duration> {
-    let text = std::fs::read_to_string("/proc/self/schedstat").ok()?;
-    text.split_whitespace().next()?.parse().ok().map(Duration::from_nanos)
 }

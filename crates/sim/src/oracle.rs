@@ -216,7 +216,7 @@ impl<P: Specified> Oracle<P> {
         let mut tossed = vec![];
         let first = |(p, input): (Pid, &P::Input)| {
             let ctx = Context::new(p, n, 0, Phase::new(0), coordinator, parameters.clone());
-            let ctx = ctx.with_faults(P::faults(&parameters)).with_coin(recordings[p.index()].coin(0));
+            let ctx = ctx.with_faults(P::faults(parameters)).with_coin(recordings[p.index()].coin(0));
             let state = P::init(input.clone(), &ctx);
             tossed.extend(ctx.drew_coin().then_some(p));
             state

@@ -7,9 +7,9 @@
 
 use super::outputs::{Change, Outputs};
 use super::{Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed, report_host, stopped, watch};
+use crate::clock::cpu_time;
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile};
-use crate::load::cpu_time;
 use crate::{Cluster, NetError, Waker};
 use heardof_core::ir::SpecKind;
 use heardof_core::spec::{Spec, Specified};

@@ -63,6 +63,9 @@ enum Style {
 /// Returns a part of a message if it is to stay as it is.
 type Kept<'a> = &'a dyn Fn(&Datum, &Sort) -> Option<Datum>;
 
+/// Decodes the message at the start of a payload of the round at this position, and gives its length.
+type Decoder = fn(usize, &[u8]) -> Option<(Datum, usize)>;
+
 /// Forges payloads for one algorithm.
 #[derive(Debug)]
 pub struct Forger {
@@ -77,7 +80,7 @@ pub struct Forger {
     huge: BTreeMap<(usize, u64), Vec<u8>>,
     /// `None` if the algorithm has none.
     pub(super) signatures: Option<Signatures>,
-    decode: fn(usize, &[u8]) -> Option<(Datum, usize)>,
+    decode: Decoder,
     encode: fn(usize, &Datum) -> Option<Vec<u8>>,
     encode_decision: fn(&Datum) -> Option<Vec<u8>>,
 }
