@@ -91,8 +91,9 @@ const FOUND: [(&str, bool, usize, &str); 18] = [
 ];
 
 /// Errors that need bounds of their own: the name, n, the phases, the values, and the property that breaks.
-const BOUNDED: [(&str, usize, usize, usize, &str); 7] = [
+const BOUNDED: [(&str, usize, usize, usize, &str); 8] = [
     ("abd_reused_tag", 3, 2, 2, "unique_tags"),
+    ("hotstuff_unchecked_step", 2, 2, 2, "agreement"),
     ("multi_paxos_any_vote", 3, 3, 2, "agreement"),
     ("or_set_common_element", 2, 2, 1, "convergence"),
     ("raft_figure8", 3, 5, 1, "state_machine_safety"),
@@ -108,11 +109,8 @@ const BYZANTINE: [(&str, usize, usize, &str); 3] =
 /// What takes more processes than any tool reaches; a test of its own runs the counterexample.
 const OUT_OF_REACH: [&str; 1] = ["ate_low_threshold"];
 /// The name, the condition that the prover refutes, and the n of the counterexample: out of reach of the checker.
-const REFUTED: [(&str, &str, usize); 3] = [
-    ("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11),
-    ("hotstuff_unchecked_step", "inductive/Decide/loyal.3", 1),
-    ("tendermint_stale_polka", "inductive/Propose/loyal.2", 1),
-];
+const REFUTED: [(&str, &str, usize); 2] =
+    [("byzantine_ben_or_lemma8", "inductive/Report/lemma_8", 11), ("tendermint_stale_polka", "inductive/Propose/loyal.2", 1)];
 /// The same of what the checker finds, too.
 const REFUTED_TOO: [(&str, &str, usize); 7] = [
     ("abd_no_write_back", "inductive/Acknowledge/at_a_majority", 2),
