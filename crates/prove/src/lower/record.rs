@@ -14,7 +14,7 @@ pub(crate) use super::lattice::lattices;
 pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE};
 pub(crate) use super::reserved::Reserved;
 pub(crate) use super::sources::{Carrier, Place, Source, Translated, Waiting, When};
-pub(crate) use super::symbols::{field_name, shown_field};
+pub(crate) use super::symbols::field_name;
 pub(crate) use super::value::keys::parts as key_parts;
 pub(crate) use super::world::{Fact, Rotation};
 

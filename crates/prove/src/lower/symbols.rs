@@ -14,6 +14,7 @@ use super::substitute::as_terms;
 use super::value::{Fit, Map, Sequence, Value, is_place, keys};
 use crate::term::{Fun, Role, Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
+use heardof_core::datum::shown_field;
 
 /// The symbols of one thing, in the shape of its sort.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -118,11 +119,6 @@ pub(crate) fn field_name(name: &str, of: &Data, field: &str) -> String {
         _ if of.as_btree().is_some() => name.into(),
         _ => format!("{name}_{}", shown_field(field)),
     }
-}
-
-/// The name of a field as values print it. The private fields of `heardof::signatures` have a reserved prefix.
-pub(crate) fn shown_field(field: &str) -> &str {
-    field.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(field)
 }
 
 impl Length {

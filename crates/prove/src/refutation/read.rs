@@ -4,8 +4,9 @@
 //! [`Datum::parse`](heardof_core::Datum::parse) reads what is written here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
-use crate::lower::record::{Reserved, field_name, key_parts, shown_field};
+use crate::lower::record::{Reserved, field_name, key_parts};
 use crate::term::{Fun, Terms};
+use heardof_core::datum::shown_field;
 use heardof_core::{Pid, Sort};
 
 /// The most entries of a sequence that are written out.
