@@ -22,13 +22,14 @@ use heardof_core::value::{Value, take};
 use heardof_core::{Datum, Pid, Sort, canonical};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 /// The bytes of a signature.
 pub type Signature = [u8; 64];
 
 /// The private key of a process, and the public keys of all.
-pub trait Keys: Send + Sync {
+pub trait Keys: Send + Sync + RefUnwindSafe {
     /// The signature of `text`; `None` without the private key of `signer`.
     fn sign(&self, signer: Pid, text: &[u8]) -> Option<Signature>;
     /// Whether `signer` has made this signature of `text`.
