@@ -185,7 +185,7 @@ impl<P: Process> Instance<P> {
             k: 0,
             life: Life::Running(Awaits::Peers),
         };
-        if faulty > 0 {
+        if instance.has_liars() {
             instance.prepare_signatures(shared);
         }
         instance
@@ -198,7 +198,7 @@ impl<P: Process> Instance<P> {
         (self.state, self.ctx, self.faulty) = (state, ctx, faulty);
         self.clock = RoundClock::new(shared.pace.timeout());
         (self.k, self.life) = (0, Life::Running(Awaits::Peers));
-        if faulty > 0 {
+        if self.has_liars() {
             self.prepare_signatures(shared);
         }
     }

@@ -66,6 +66,8 @@ pub(crate) struct Enter<'a, P: Process> {
     pub(crate) shared: &'a mut Shared,
     /// The processes to ask for the decision if this round sends them no message.
     pub(crate) asks: Asks,
+    /// Whether processes may lie. Otherwise nothing is signed.
+    pub(crate) has_liars: bool,
 }
 
 /// The processes to ask for the decision on entering a round. They also learn the sender's round, and catch up.
@@ -166,7 +168,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     #[inline(always)]
     fn visit<R: Round<P>>(mut self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> Self::Output {
         let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
-        if self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()) {
+        if self.has_liars && self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()) {
             self.send_signed(&outbox, R::may_block(), mailbox, pool)?;
             return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
         }
@@ -288,7 +290,7 @@ pub(crate) struct Leave<'a, P: Process> {
 impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
     type Output = bool;
 
-    #[inline]
+    #[inline(always)]
     fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>, pool: &mut Pool<R::Message>) -> bool {
         let Leave { state, ctx, shared, why } = self;
         let by_deadline = why == Why::Deadline;

@@ -127,9 +127,10 @@ impl<P: Process> Instance<P> {
         self.ctx.ask(request);
         let verified = messages.iter().map(|(from, payload)| Some((*from, self.verified(turn, *from, self.round, payload)?)));
         let messages = &verified.collect::<Option<Vec<_>>>().ok_or(INCONSISTENT)?;
+        let has_liars = self.has_liars();
         let Instance { id, round, state, ctx, extra, boxes, k, .. } = self;
         let k = usize::from(*k);
-        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks: Asks::Muted };
+        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks: Asks::Muted, has_liars };
         P::Rounds::visit_pooled(k, boxes, turn.pools, enter).map_err(|_| INCONSISTENT)?;
         for (from, payload) in messages {
             let hear = Hear { from: *from, payload, state, ctx, shared: turn.shared, asks: false, validates: false };

@@ -85,6 +85,8 @@ impl<P: Process> Instance<P> {
         let noted = self.extra.is_some() || self.distrusts();
         if noted {
             self.note(turn, from, self.round);
+        }
+        if self.has_liars() {
             let Some(message) = self.verified(turn, from, self.round, payload) else { return true };
             payload = message;
         }
@@ -145,7 +147,7 @@ impl<P: Process> Instance<P> {
             turn.shared.counters.early_dropped += early.insert(from, round, payload, &mut turn.shared.early);
             return;
         }
-        let Some(payload) = (if self.extra.is_some() { self.verified(turn, from, round, payload) } else { Some(payload) }) else { return };
+        let Some(payload) = (if self.has_liars() { self.verified(turn, from, round, payload) } else { Some(payload) }) else { return };
         let hear =
             Hear { from, payload, state: &self.state, ctx: &self.ctx, shared: turn.shared, asks: false, validates: self.distrusts() };
         match P::Rounds::visit_pooled(k as usize, &mut self.boxes, turn.pools, hear) {

@@ -255,8 +255,9 @@ impl<P: Process> Instance<P> {
             (None, true) => Asks::Unheard,
             (None, false) => Asks::Nobody,
         };
+        let has_liars = self.has_liars();
         let Instance { id, round, state, ctx, extra, .. } = self;
-        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks };
+        let enter = Enter { id: *id, round: *round, state, ctx, extra, shared: turn.shared, asks, has_liars };
         let asked = P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, enter);
         if PACED {
             self.journal_entry(turn.shared);
