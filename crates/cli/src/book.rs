@@ -25,6 +25,7 @@ chapters! {
     WhenAProofFails = "../../../docs/book/src/when-a-proof-fails.md";
     Raft = "../../../docs/book/src/raft.md";
     Simulate = "../../../docs/book/src/simulate.md";
+    Byzantine = "../../../docs/book/src/byzantine.md";
     Found = "../../../docs/book/src/found.md";
     New = "../../../docs/book/src/new.md";
     Service = "../../../docs/book/src/service.md";

@@ -39,7 +39,8 @@ fn what(error: &clap::Error) -> String {
             near => format!("unknown argument `{argument}`: did you mean {near}?"),
         },
         ErrorKind::InvalidSubcommand => {
-            let commands: Vec<String> = crate::args::Args::command().get_subcommands().map(|c| c.get_name().to_string()).collect();
+            let program = crate::args::Args::command();
+            let commands: Vec<&str> = program.get_subcommands().filter(|c| !c.is_hide_set()).map(|c| c.get_name()).collect();
             format!("unknown command `{}`: expected one of {}", text(ContextKind::InvalidSubcommand), commands.join(", "))
         }
         // The rest has no values of its own: clap's first line says it.
