@@ -69,7 +69,7 @@ fn unknown_names() {
     refused(&here, "check one_thrd_rule", &["unknown algorithm `one_thrd_rule`", "did you mean one_third_rule"]);
     refused(&here, "explain last_votin", &["did you mean", "last_voting"]);
     refused(&here, "cluster two_phase", &["did you mean two_phase_commit"]);
-    refused(&here, "mutants zzz", &["unknown algorithm `zzz`", "`heardof list` shows all"]);
+    refused(&here, "mutants qqq", &["unknown algorithm `qqq`", "`heardof list` shows all"]);
     refused(&here, "mutants one_third_rule -n 1 --only nothing", &["--only nothing", "no mutant of one_third_rule"]);
     refused(&here, "chekc one_third_rule", &["unknown command `chekc`", "expected one of new, list, explain, check", "--help"]);
     refused(&here, "check one_third_rule --value 3", &["`--value`", "did you mean --values?", "`heardof check --help`"]);

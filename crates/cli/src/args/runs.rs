@@ -141,6 +141,9 @@ pub struct Cluster {
 
 /// `faulty-member`: a process that `cluster --faulty` starts.
 #[derive(Arguments, Debug)]
+#[command(after_help = "Example: heardof cluster pbft_normal --faulty 3\n\n\
+    That command starts this one, which runs until its standard input ends.\n\n\
+    Exit codes: 0 ended; 2 usage or environment")]
 pub struct FaultyMember {
     /// The algorithm
     pub algorithm: String,
@@ -173,7 +176,7 @@ pub struct FaultyMember {
 /// `certificates`
 #[derive(Arguments, Debug)]
 #[command(after_help = "Example: heardof certificates --cluster cluster.toml\n\n\
-    Creates a certificate authority, and a certificate and a key for every process, in the folder that the cluster file names.\n\
+    Creates a certificate authority, and a certificate, a key and a signing key for every process, in the folder that the cluster file names.\n\
     The authority's key is discarded.\n\n\
     Exit codes: 0 created; 2 usage or environment: wrong file, or certificates already exist")]
 pub struct Certificates {
