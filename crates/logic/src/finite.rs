@@ -51,8 +51,10 @@ pub const MOST_MEMBERS_FOR_SUBSETS: u32 = 6;
 /// How many different numbers are tried.
 pub const MOST_NUMBERS: usize = 64;
 
-/// The largest numeral whose neighbours are tried. Sums of a few such numbers stay far below 2^63.
-const LARGEST_NUMERAL: u64 = 1 << 51;
+/// The neighbours of numerals below this bound are tried.
+const NUMERAL_BOUND: u64 = 1 << 40;
+/// So are those of these numerals, which stand for the ends of 64-bit types. Sums of a few of them stay far below 2^63.
+const TYPE_ENDS: [u64; 2] = [1 << 50, 1 << 51];
 
 /// The bounds on the lengths and keys of collections that are tried before all numbers are.
 const LONGEST: [i64; 2] = [2, 3];
@@ -259,7 +261,7 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             continue;
         }
         match terms.node(term) {
-            TermNode::Int(value) if value.unsigned_abs() <= LARGEST_NUMERAL => {
+            TermNode::Int(value) if value.unsigned_abs() < NUMERAL_BOUND || TYPE_ENDS.contains(&value.unsigned_abs()) => {
                 mentioned.numerals.insert(*value);
             }
             TermNode::Var(var) => {
