@@ -39,11 +39,12 @@ fn compare(machines: &[&dyn Machine], sizes: &[usize], limits: Limits) -> Report
     run(&cases).unwrap_or_else(|mismatch| panic!("{mismatch}\ncargo test -p heardof-catalogue --test native"))
 }
 
-/// Whether all values of its state and messages can be enumerated: maps are not. The others are compared by [`with_maps`].
+/// Whether all values of its state and messages can be enumerated: maps are not, and signing keys are too many. The others are compared
+/// by [`with_maps`].
 fn is_enumerated(machine: &dyn Machine) -> bool {
     let (a, bounds) = (machine.algorithm(), Bounds { n: 1, values: 1, phases: 1, nat: 1 });
     let messages = a.rounds.iter().map(|round| &round.message);
-    messages.chain([&a.state, &a.input]).all(|sort| !sort.enumerate(&bounds).is_empty())
+    !a.has_signatures() && messages.chain([&a.state, &a.input]).all(|sort| !sort.enumerate(&bounds).is_empty())
 }
 
 fn enumerated(machines: &[Box<dyn Compiled>]) -> Vec<&dyn Machine> {
@@ -54,9 +55,12 @@ fn enumerated(machines: &[Box<dyn Compiled>]) -> Vec<&dyn Machine> {
 #[test]
 fn with_maps() {
     let mut compared = vec![];
-    for native in right_machines().iter().chain(&wrong_machines()).filter(|m| !is_enumerated(&***m)) {
+    // The wrong variants with signatures have violations, or no first state, with so few processes.
+    let wrong: Vec<_> = wrong_machines().into_iter().filter(|m| !m.algorithm().has_signatures()).collect();
+    for native in right_machines().iter().chain(&wrong).filter(|m| !is_enumerated(&***m)) {
         let name = &native.algorithm().name;
-        let options = Options { n: Some(1..=2), threads: 1, ..Options::default() };
+        let phases = native.algorithm().has_signatures().then_some(2);
+        let options = Options { n: Some(1..=2), phases, threads: 1, ..Options::default() };
         let figures = |machine: &dyn Machine| {
             let report = check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert!(report.violations.is_empty(), "{name}");
@@ -65,7 +69,7 @@ fn with_maps() {
         assert_eq!(figures(&**native), figures(&*evaluator(native.algorithm())), "{name}");
         compared.push(name.clone());
     }
-    assert!(compared.iter().any(|name| name == "vector_consensus"), "{compared:?}");
+    assert!(["vector_consensus", "tendermint"].iter().all(|name| compared.contains(&name.to_string())), "{compared:?}");
 }
 
 #[test]
