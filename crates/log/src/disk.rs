@@ -17,14 +17,13 @@ use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Journal, Write, write_snapshot_file};
 use crate::machine::StateMachine;
-use crate::replica::{Past, Replica, Vote};
-use crate::standing::Standing;
+use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
 use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
-use load::{Loader, load};
+use load::{Loaded, Loader, load};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
@@ -36,6 +35,8 @@ const RESTART_JOURNAL_BYTES: u64 = 8 << 20;
 const SWITCH_BYTES: u64 = 2 << 20;
 /// Journals of this total size need no snapshot.
 const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
+/// The same for a state machine with its own storage, which is only synced. A restart reads these journals.
+const MIN_BYTES_BEFORE_CHECKPOINT: u64 = 60 << 20;
 /// The pause before a write to a full disk is tried again, and before the next attempt to free space, in nanoseconds.
 const RETRY_WRITE: u64 = 100_000_000;
 const RETRY_COMPACTION: u64 = 1_000_000_000;
@@ -61,6 +62,7 @@ pub struct Disk {
     /// A write for which there was no space, and when it is tried again.
     stuck: Option<(Write, u64)>,
     snapshots: Snapshots,
+    commit_timer: CommitTimer,
     /// Set once the disk has been full.
     scarcity: Option<Scarcity>,
     /// The replica is about to exit.
@@ -76,6 +78,8 @@ struct Snapshots {
     job: Option<Job<io::Result<Option<u64>>>>,
     /// The length of the last one.
     bytes: u64,
+    /// Journals of this total size need none.
+    min_bytes: u64,
     /// The journals of earlier incarnations are still to be replaced.
     is_due: bool,
     /// None is to be started now, if it can wait.
@@ -102,7 +106,7 @@ impl Disk {
     pub fn open(folder: &Path, owner: Owner) -> Result<(Disk, Past), NetError> {
         let mut snapshot = None;
         let opened = Disk::load(&Environment::os(), folder, owner, &mut snapshot);
-        let (disk, past, _) = opened.map_err(|error| error.into_public(folder.display()))?;
+        let (disk, Loaded { past, .. }) = opened.map_err(|error| error.into_public(folder.display()))?;
         Ok((disk, Past { snapshot, ..past }))
     }
 
@@ -113,12 +117,25 @@ impl Disk {
         owner: Owner,
         replica: &mut Replica<S>,
     ) -> Result<Disk, ReplicaError> {
-        let (disk, past, standing) = Disk::load(env, directory, owner, replica)?;
+        replica.resume_storage();
+        replica.take_failure().map_or(Ok(()), Err)?;
+        let stored = replica.applied();
+        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, owner, replica)?;
+        if stored > 0 && disk.is_new() {
+            return Err(ReplicaError::StateWithoutLog.at(directory));
+        }
+        if stored > journaled {
+            // It has crashed just after it took the state of another replica, perhaps of another epoch, or the journals are an old copy.
+            past.votes_from = None;
+        }
+        if replica.has_own_storage() {
+            disk.snapshots.min_bytes = MIN_BYTES_BEFORE_CHECKPOINT;
+        }
         replica.resume_from(past, standing);
         replica.take_failure().map_or(Ok(disk), |failure| Err(failure.at(directory)))
     }
 
-    fn load(env: &Environment, directory: &Path, owner: Owner, loader: &mut dyn Loader) -> Result<(Disk, Past, Standing), ReplicaError> {
+    fn load(env: &Environment, directory: &Path, owner: Owner, loader: &mut dyn Loader) -> Result<(Disk, Loaded), ReplicaError> {
         let files = Files::new(env, directory);
         let lock = files.lock(owner.process)?;
         let loaded = load(&files, &owner, loader)?;
@@ -131,19 +148,20 @@ impl Disk {
             files,
             owner,
             current: None,
-            filled: loaded.filled,
+            filled: loaded.filled.clone(),
             next: None,
             temporaries: 0,
             older_bytes: 0,
             votes: loaded.past.votes.clone(),
             stuck: None,
-            snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
+            snapshots: Snapshots { bytes: loaded.snapshot_bytes, min_bytes: MIN_BYTES_BEFORE_SNAPSHOT, ..Snapshots::default() },
+            commit_timer: CommitTimer::default(),
             scarcity: None,
             is_closing: false,
             full: 0,
             _lock: lock,
         };
-        Ok((disk, loaded.past, loaded.standing))
+        Ok((disk, loaded))
     }
 
     fn storage_error(&self, error: io::Error) -> NetError {
@@ -205,7 +223,7 @@ impl Disk {
         }
         self.write(first, replica, 0)?;
         let (me, n) = replica.place();
-        self.older_bytes = self.files.env.scaled(MIN_BYTES_BEFORE_SNAPSHOT) / n as u64 * (me.index() % n) as u64;
+        self.older_bytes = self.files.env.scaled(self.snapshots.min_bytes) / n as u64 * (me.index() % n) as u64;
         self.snapshots.is_due = !is_new;
         Ok(())
     }
@@ -240,6 +258,8 @@ impl Disk {
     fn write_and_compact<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) -> io::Result<Resumed> {
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let is_continuous = journal.note(replica);
+        let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
+        let commits = is_continuous && (is_last || self.commit_timer.is_due(replica, now, self.files.env.size_divisor));
         let write = match self.stuck.take() {
             // The clock starts again in each epoch.
             Some((write, retry_at)) if now < retry_at && retry_at <= now + RETRY_WRITE => {
@@ -248,10 +268,13 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
-            None if self.is_closing || replica.has_failed() => journal.write_last(replica),
+            None if commits || self.is_closing || replica.has_failed() => journal.write_last(replica),
             None => journal.write(replica),
         };
         let mut resumed = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
+        if commits && self.stuck.is_none() && self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() == replica.applied()) {
+            replica.commit_storage();
+        }
         if let Some(job) = self.snapshots.job.take_if(|job| job.is_finished()) {
             match self.end_snapshot(job, replica) {
                 // The older files are still there, and the next snapshot may find space.
@@ -275,9 +298,9 @@ impl Disk {
     }
 
     fn needs_snapshot(&self) -> bool {
-        let Snapshots { job, bytes, is_due, is_postponed, is_missing, .. } = &self.snapshots;
+        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, is_missing, .. } = &self.snapshots;
         let used = self.journal_bytes();
-        let limit = self.scarcity.map_or_else(|| bytes_before_snapshot(&self.files, *bytes), |scarcity| scarcity.max_journal_bytes);
+        let limit = self.scarcity.map_or_else(|| self.files.env.scaled(*min_bytes).max(*bytes), |scarcity| scarcity.max_journal_bytes);
         let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
         (is_long || *is_missing) && job.is_none()
     }
@@ -412,8 +435,9 @@ impl Disk {
     }
 
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
-    fn start_snapshot<S: StateMachine>(&mut self, replica: &Replica<S>) {
-        let (state, owner, files) = (replica.writer(), self.owner, self.files.clone());
+    fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+        let (state, owner, files) = (replica.checkpoint_writer(), self.owner, self.files.clone());
+        let min_bytes = files.env.scaled(self.snapshots.min_bytes);
         let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
         (self.older_bytes, self.snapshots.is_due) = (0, false);
         self.snapshots.job = Some(self.files.env.spawn(move || {
@@ -429,7 +453,7 @@ impl Disk {
             };
             file.sync_all()?;
             files.rename(&new, &path)?;
-            let spares = bytes_before_snapshot(&files, length) / files.env.scaled(JOURNAL_BYTES);
+            let spares = min_bytes.max(length) / files.env.scaled(JOURNAL_BYTES);
             files.remove_obsolete(number, if keeps_spares { spares } else { 0 })?;
             files.create_reserve().map(|()| Some(length))
         }));
@@ -445,11 +469,6 @@ impl Disk {
         }
         Ok(())
     }
-}
-
-/// After how many bytes of journals another snapshot is written, if the last one was this long.
-fn bytes_before_snapshot(files: &Files, snapshot_bytes: u64) -> u64 {
-    files.env.scaled(MIN_BYTES_BEFORE_SNAPSHOT).max(snapshot_bytes)
 }
 
 /// Stops the background jobs before the lock is released: they would remove files under the next replica in this directory.

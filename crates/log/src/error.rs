@@ -32,6 +32,8 @@ pub(crate) enum ReplicaError {
     JoinRefused(String),
     JoinTimedOut,
     NothingToRecover,
+    /// The own storage of the state machine has applied slots, but the data directory is new.
+    StateWithoutLog,
     /// A majority has another state after the same log.
     Diverged {
         slot: u64,
@@ -50,6 +52,7 @@ pub(crate) enum MachineStep {
     Apply { slot: u64 },
     ReadSnapshot,
     WriteSnapshot,
+    Commit,
 }
 
 impl ReplicaError {
@@ -91,6 +94,7 @@ impl fmt::Display for ReplicaError {
                     MachineStep::Apply { slot } => write!(f, "stopped at slot {slot} of the log")?,
                     MachineStep::ReadSnapshot => f.write_str("cannot read the snapshot")?,
                     MachineStep::WriteSnapshot => f.write_str("cannot write a snapshot")?,
+                    MachineStep::Commit => f.write_str("cannot store the state")?,
                 }
                 match fault {
                     Some(fault) => write!(f, ": {fault}")?,
@@ -120,6 +124,10 @@ impl fmt::Display for ReplicaError {
                 f.write_str("this replica was not added in time; is a majority of the members up? Start it again to retry")
             }
             ReplicaError::NothingToRecover => f.write_str("expected a storage folder with a log to recover, found none"),
+            ReplicaError::StateWithoutLog => f.write_str(
+                "the state on disk belongs to a log, but this data directory has none; start the replica with the data directory of that \
+                 state, or remove the state, too",
+            ),
             ReplicaError::Diverged { slot } => {
                 write!(f, "the state differs from that of a majority at slot {slot}; start the replica with an empty folder to take theirs")
             }

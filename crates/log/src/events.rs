@@ -1,6 +1,7 @@
 //! Events of a replica, for its operator.
 
 use std::fmt::{self, Display, Write as _};
+use std::sync::Arc;
 
 /// The severity of an event.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,12 +45,50 @@ impl Event {
 impl Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let level = if self.level == Level::Info { "info" } else { "warn" };
-        write!(f, "level={level} event={}", self.event)?;
-        for (name, value) in &self.fields {
+        write!(f, "level={level} event={}{}", self.event, Details(&self.fields))
+    }
+}
+
+/// The fields of an event, each after a space.
+struct Details<'a>(&'a [(&'static str, String)]);
+
+impl Display for Details<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (name, value) in self.0 {
             let is_word = !value.is_empty() && value.chars().all(|c| c.is_ascii_graphic() && c != '"' && c != '=');
             if is_word { write!(f, " {name}={value}")? } else { write!(f, " {name}={value:?}")? }
         }
         Ok(())
+    }
+}
+
+type Callback = Arc<dyn Fn(&Event) + Send + Sync>;
+
+/// Gives the events of one replica to `tracing` and to the program's callback.
+#[derive(Clone)]
+pub(crate) struct EventSink {
+    replica: Arc<str>,
+    callback: Callback,
+}
+
+impl EventSink {
+    pub(crate) fn new(replica: &str, callback: Callback) -> EventSink {
+        EventSink { replica: replica.into(), callback }
+    }
+
+    pub(crate) fn set_callback(&mut self, callback: Callback) {
+        self.callback = callback;
+    }
+
+    /// `tracing` needs the names of fields at compile time, so the message has all details, and the common ones are fields, too.
+    pub(crate) fn emit(&self, emitted: &Event) {
+        let (replica, event, details) = (&*self.replica, emitted.event, Details(&emitted.fields));
+        let slot = emitted.fields.iter().find(|(name, _)| *name == "slot").and_then(|(_, slot)| slot.parse::<u64>().ok());
+        match emitted.level {
+            Level::Info => tracing::info!(target: "heardof_log", replica, event, slot, "{event}{details}"),
+            Level::Warn => tracing::warn!(target: "heardof_log", replica, event, slot, "{event}{details}"),
+        }
+        (self.callback)(emitted);
     }
 }
 

@@ -16,7 +16,7 @@ pub(crate) struct Shared {
 impl Shared {
     /// The state of now, and what writes it.
     pub(crate) fn of<S: StateMachine>(replica: &Replica<S>) -> (Shared, Box<dyn FnOnce() + Send>) {
-        let (slot, state): (_, Frozen) = (replica.applied(), replica.frozen());
+        let (slot, state): (_, Frozen) = (replica.snapshot_slot(), replica.frozen());
         let shared = Shared { slot, written: Arc::default() };
         let written = shared.written.clone();
         let write = move || {

@@ -1,40 +1,61 @@
 //! The handle of a replica in this process.
 
 mod command;
+mod completed;
 mod digest;
+mod disk_state;
+mod entries;
 mod error;
+mod executor;
 mod fault;
+mod head;
+mod in_memory;
 mod machine;
+mod on_disk;
 mod panics;
 mod pending;
 mod queue;
+mod request;
+mod request_id;
 mod requests;
 mod snapshot;
 mod state;
 mod status;
 mod strings;
+mod subscription;
 #[cfg(test)]
 mod tests;
-mod undo;
 
 pub use command::MAX_PROPOSAL;
-pub use error::Error;
+pub use disk_state::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
+pub use error::{Error, RequestError, SubscriptionError};
+pub use executor::Replicated;
 #[cfg(any(test, feature = "canaries"))]
 pub(crate) use fault::StateFault;
+pub(crate) use fault::message;
 pub use pending::Pending;
 pub use queue::MAX_QUEUED;
-pub use state::{Entry, State};
+pub use request::Request;
+pub use request_id::RequestId;
+pub use state::{Answers, Entry, State};
 pub use status::{Status, Watch};
+pub use subscription::{Applied, Subscription};
 
 use crate::encoding::{Format, encode_command};
 use crate::environment::{Environment, thread};
 use crate::error::ReplicaError;
 use crate::run::{Admission, Driver};
-use crate::{Address, Config, Start};
+use crate::settings::Settings;
+use crate::{Address, Builder, Config, Metrics, Start};
+use command::RecordKind;
+use entries::Entries;
+use executor::Executor;
 use heardof_net::Scheduler;
 use machine::Machine;
 use queue::{Program, Queue};
-use requests::Requests;
+use request::Reply;
+use request_id::Tag;
+use requests::{Proposal, Requests, View};
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
@@ -47,29 +68,29 @@ thread_local! {
 }
 
 /// A replica in this process. Clones are handles of the same replica; it ends when the last one is dropped.
-pub struct Log<S: State>(Arc<Handle<S>>);
+pub struct Log<S: Replicated>(Arc<Handle<S>>);
 
-struct Handle<S: State>(Arc<Queue<S>>);
+struct Handle<S: Replicated>(Arc<Queue<S>>);
 
-impl<S: State> Drop for Handle<S> {
+impl<S: Replicated> Drop for Handle<S> {
     fn drop(&mut self) {
         self.0.close(None);
     }
 }
 
-impl<S: State> Clone for Log<S> {
+impl<S: Replicated> Clone for Log<S> {
     fn clone(&self) -> Log<S> {
         Log(self.0.clone())
     }
 }
 
-impl<S: State> std::fmt::Debug for Log<S> {
+impl<S: Replicated> std::fmt::Debug for Log<S> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Log({:?})", self.status())
     }
 }
 
-impl<S: State> Log<S> {
+impl<S: Replicated> Log<S> {
     /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part, for which it needs a majority of the
     /// others, and all of them when the log begins. Dropping the result before that stops the replica.
     ///
@@ -118,7 +139,11 @@ impl<S: State> Log<S> {
     /// # Errors
     /// As for [`join`](Log::join).
     pub fn start(config: Config, start: Start, state: S) -> Pending<Log<S>> {
-        let (launcher, pending) = Launcher::new();
+        Builder::new(config).start(start).open(state)
+    }
+
+    pub(crate) fn launch(config: Settings, start: Start, state: S) -> Pending<Log<S>> {
+        let (launcher, pending) = Launcher::new(config.clone());
         let begin = move || {
             let queue = launcher.0.clone();
             let failed = |why: String| queue.end(&Error::Failed(why));
@@ -128,7 +153,7 @@ impl<S: State> Log<S> {
                 Err(error) => return failed(error.to_string()),
             };
             let shared = config.thread.clone();
-            let replica = async move |scheduler: Scheduler| _ = launcher.run(&scheduler, &admission, &config, state).await;
+            let replica = async move |scheduler: Scheduler| _ = launcher.run(&scheduler, &admission, state).await;
             match shared {
                 Some(shared) => shared.spawn(replica).unwrap_or_else(|error| failed(error.to_string())),
                 None => Scheduler::block_on(replica),
@@ -145,10 +170,7 @@ impl<S: State> Log<S> {
     /// # Errors
     /// Those of that function.
     pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
-        let env = Environment::os();
-        let machine = Machine::new(&env, state, Rc::new(RefCell::new(Requests::new(env.system.random()))), config);
-        let recovered = catch_unwind(AssertUnwindSafe(|| crate::recover(config, machine)));
-        recovered.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
+        Builder::new(config.clone()).recover(state)
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {
@@ -161,34 +183,75 @@ impl<S: State> Log<S> {
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
     pub fn propose(&self, command: S::Command) -> Pending<S::Answer> {
-        self.enqueue(command, true)
+        self.propose_one(&command, true)
     }
 
     /// Proposes commands in this order, but not as a transaction. The replica is woken after the last one, so they take fewer slots than
     /// separate proposals.
     pub fn propose_all(&self, commands: impl IntoIterator<Item = S::Command>) -> Vec<Pending<S::Answer>> {
-        let answers = commands.into_iter().map(|command| self.enqueue(command, false)).collect();
+        let answers = commands.into_iter().map(|command| self.propose_one(&command, false)).collect();
         self.0.0.wake();
         answers
     }
 
-    fn enqueue(&self, command: S::Command, wakes: bool) -> Pending<S::Answer> {
+    fn propose_one(&self, command: &S::Command, wakes: bool) -> Pending<S::Answer> {
+        let (sender, pending) = Pending::new();
+        self.enqueue(None, command, Reply::Plain(sender), wakes);
+        pending
+    }
+
+    /// Like [`propose`](Log::propose), as a request that can have a [deadline](Request::timeout) and can be [cancelled](Request::cancel).
+    /// The call never blocks.
+    pub fn submit(&self, command: S::Command) -> Request<S::Answer> {
+        let (reply, request) = Request::new();
+        self.enqueue(None, &command, reply, true);
+        request
+    }
+
+    /// Like [`submit`](Log::submit), but a command with this id is executed only once. After a
+    /// [transient](RequestError::is_transient) error, submit the same command with the same id again, at any replica: it gets the first
+    /// answer. [`State::ANSWERS`] says how long ids are kept.
+    pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
+        let (reply, request) = Request::new();
+        let refusal = |why: String| Error::Refused(why).into();
+        match S::Executor::ANSWERS.0 {
+            None => reply.send(Err(refusal("the state keeps no answers: set its `ANSWERS` to `Answers::KEPT`".into()))),
+            Some(_) if !(1..=RequestId::MAX_CLIENT).contains(&id.client.len()) => {
+                let (most, found) = (RequestId::MAX_CLIENT, id.client.len());
+                reply.send(Err(refusal(format!("expected a client name of 1 to {most} bytes in the request id, found {found}"))));
+            }
+            Some(_) if self.0.0.format() != Format::Cbor => reply.send(Err(RequestError::Busy)),
+            Some(keeping) => {
+                let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
+                let tag = Tag { client: &id.client, sequence: id.sequence, lifetime, digest: 0 };
+                self.enqueue(Some(tag), &command, reply, true);
+            }
+        }
+        request
+    }
+
+    fn enqueue(&self, tag: Option<Tag<'_>>, command: &S::Command, reply: Reply<S::Answer>, wakes: bool) {
         let mut bytes = ENCODED.take();
-        let refused = |why| Pending::known(Err(Error::Refused(why)));
         let format = self.0.0.format();
-        if let Err(error) = encode_command(format, &command, &mut bytes) {
+        if let Err(error) = encode_command(format, command, &mut bytes) {
             let until = if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
-            return refused(format!("the command cannot be stored{until}: {error}"));
+            return reply.fail(Error::Refused(format!("the command cannot be stored{until}: {error}")));
         }
         if bytes.len() > MAX_PROPOSAL {
-            return refused(format!("the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}", bytes.len()));
+            return reply
+                .fail(Error::Refused(format!("the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}", bytes.len())));
         }
-        let (sender, pending) = Pending::new();
-        self.0.0.propose(&bytes, sender, wakes);
+        if let Some(tag) = tag {
+            // The digest comes after the encoding, which has refused a command that is nested too deeply.
+            let length = bytes.len();
+            Tag { digest: digest::digest(command), ..tag }.write(&mut bytes);
+            bytes.rotate_left(length);
+        }
+        let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };
+        self.0.0.propose(&bytes, Proposal { kind, reply }, wakes);
         bytes.clear();
         bytes.shrink_to(crate::MAX_COMMAND);
         ENCODED.set(bytes);
-        pending
     }
 
     /// Reads the state as of now: with the effect of every command that was answered anywhere before this call. Takes no place in the log.
@@ -197,13 +260,37 @@ impl<S: State> Log<S> {
     /// # Errors
     /// If the replica has ended, or `read` panics.
     pub fn read<T: Send + 'static>(&self, read: impl FnOnce(&S) -> T + Send + 'static) -> Pending<T> {
+        self.ask(|view| read(view.state))
+    }
+
+    fn ask<T: Send + 'static>(&self, read: impl FnOnce(View<'_, S>) -> T + Send + 'static) -> Pending<T> {
         let (sender, pending) = Pending::new();
-        self.0.0.ask(Box::new(move |state, answering| {
+        self.0.0.ask(Box::new(move |view, answering| {
             let answer =
-                state.and_then(|state| catch_unwind(AssertUnwindSafe(|| read(state))).map_err(|panic| Error::Panicked(message(&*panic))));
-            answering.send(sender, answer)
+                view.and_then(|view| catch_unwind(AssertUnwindSafe(|| read(view))).map_err(|panic| Error::Panicked(message(&*panic))));
+            answering.send(Reply::Plain(sender), answer.map_err(Into::into))
         }));
         pending
+    }
+
+    /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the beginning of the log. The replica must
+    /// [keep entries](Builder::keep_entries).
+    pub fn subscribe(&self, after: u64) -> Subscription<S> {
+        Subscription::new(self.0.0.entries.clone(), after)
+    }
+
+    /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.
+    ///
+    /// # Errors
+    /// Those of a read.
+    pub fn read_and_subscribe<T: Send + 'static>(&self, read: impl FnOnce(&S) -> T + Send + 'static) -> Pending<(T, Subscription<S>)> {
+        let entries = self.0.0.entries.clone();
+        self.ask(|view| (read(view.state), Subscription::new(entries, view.last_index)))
+    }
+
+    /// The current metrics of this replica.
+    pub fn metrics(&self) -> Metrics {
+        self.0.0.board.metrics()
     }
 
     /// The current status of this replica.
@@ -225,28 +312,23 @@ impl<S: State> Log<S> {
 }
 
 /// A replica that is about to run, with the channel for its first handle.
-pub(crate) struct Launcher<S: State>(Arc<Queue<S>>);
+pub(crate) struct Launcher<S: Replicated>(Arc<Queue<S>>);
 
-impl<S: State> Launcher<S> {
-    pub(crate) fn new() -> (Launcher<S>, Pending<Log<S>>) {
+impl<S: Replicated> Launcher<S> {
+    pub(crate) fn new(settings: Settings) -> (Launcher<S>, Pending<Log<S>>) {
         let (sender, pending) = Pending::new();
-        (Launcher(Arc::new(Queue::new(sender))), pending)
+        (Launcher(Arc::new(Queue::new(sender, settings))), pending)
     }
 
     /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the message of a panic.
-    pub(crate) async fn run(
-        self,
-        driver: &impl Driver,
-        admission: &Admission,
-        config: &Config,
-        state: S,
-    ) -> Result<Result<(), ReplicaError>, String> {
+    pub(crate) async fn run(self, driver: &impl Driver, admission: &Admission, state: S) -> Result<Result<(), ReplicaError>, String> {
         let (Launcher(queue), env) = (self, &admission.env);
-        let requests = Rc::new(RefCell::new(Requests::new(env.system.random())));
-        let version = config.propose_as.unwrap_or(S::VERSION).min(S::VERSION);
-        let program = Program::new(queue.clone(), requests.clone(), version, env.system.clone());
+        let config = &queue.settings.0;
+        let version = config.propose_as.unwrap_or(S::Executor::VERSION).min(S::Executor::VERSION);
+        let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), version)));
+        let program = Program::new(queue.clone(), requests.clone(), env.system.clone());
         let mut run = Box::pin(async {
-            let machine = Machine::new(env, state, requests.clone(), config);
+            let machine = Machine::new(env, state, requests.clone(), queue.entries.clone(), config.events.clone());
             crate::run::replicate(driver, admission, config, machine, program).await.map(drop)
         });
         let poll = |context: &mut std::task::Context<'_>| match catch_unwind(AssertUnwindSafe(|| run.as_mut().poll(context))) {
@@ -254,6 +336,8 @@ impl<S: State> Launcher<S> {
             Err(panic) => Poll::Ready(Err(message(&*panic))),
         };
         let ending = std::future::poll_fn(poll).await;
+        // After a panic it still has the state, whose storage must be closed when `close` returns.
+        drop(run);
         let why = match &ending {
             Ok(Ok(())) => Error::Closed,
             Ok(Err(error)) => Error::Failed(error.to_string()),
@@ -267,10 +351,16 @@ impl<S: State> Launcher<S> {
     }
 }
 
-/// The message of a panic.
-pub(crate) fn message(panic: &(dyn std::any::Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
-    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".into())
+/// Gives `work` the machine of a replica that does not run, and turns its errors and panics into [`Error::Failed`].
+pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
+    settings: &Settings,
+    state: S,
+    work: impl FnOnce(Machine<S>) -> Result<T, E>,
+) -> Result<T, Error> {
+    let (env, entries) = (Environment::os(), Arc::new(Entries::new(settings.kept_entries)));
+    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
+    let done = catch_unwind(AssertUnwindSafe(|| work(Machine::new(&env, state, requests, entries, settings.events.clone()))));
+    done.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
 }
 
 /// The state in a snapshot of the machine.

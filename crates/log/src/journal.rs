@@ -134,6 +134,11 @@ impl Journal {
         &self.votes
     }
 
+    /// The last write has recorded the decisions before this slot.
+    pub(crate) fn sealed(&self) -> u64 {
+        self.sealed
+    }
+
     /// The epoch of the members as of the last write.
     pub(crate) fn sealed_epoch(&self) -> u64 {
         self.sealed_epoch

@@ -71,6 +71,7 @@
 
 pub mod admin;
 pub mod batch;
+mod builder;
 mod cluster;
 mod config;
 mod directory;
@@ -89,12 +90,14 @@ mod injected_bug;
 pub mod journal;
 mod machine;
 mod members;
+mod metrics;
 mod network;
 mod progress;
 pub mod replica;
 mod run;
 pub mod server;
 mod sessions;
+mod settings;
 #[doc(hidden)]
 pub mod shared;
 #[cfg(any(test, feature = "canaries"))]
@@ -104,15 +107,19 @@ pub mod snapshot;
 mod standing;
 
 pub use batch::{Batch, MAX_COMMAND};
+pub use builder::Builder;
 pub use cluster::ClusterId;
 pub use config::{Config, Setup, certificate_names};
 pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
+pub use handle::{Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError};
+pub use handle::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use handle::{Entry, Error, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
 pub use heardof_net::{Address, SharedThread};
 pub use machine::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
 pub use members::{Member, Members};
+pub use metrics::{Metrics, Sample};
 pub use progress::{Health, Progress, Role};
 pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
 pub use run::{Start, join, recover, run, run_as};

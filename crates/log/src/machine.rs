@@ -33,6 +33,20 @@ impl SnapshotReader for Vec<u8> {
     }
 }
 
+/// Stands for the state in the snapshot file of a machine with its own storage.
+pub(crate) const CHECKPOINT: &[u8] = b"HOC1";
+
+/// How far the own storage of a state machine is committed.
+#[derive(Debug, Default)]
+pub struct Committed {
+    /// All slots before this one are applied in it.
+    pub(crate) slot: u64,
+    /// The head of the replica's snapshot at that slot; empty before the first commit.
+    pub(crate) head: Vec<u8>,
+    /// The length of the commands since.
+    pub(crate) open_bytes: usize,
+}
+
 /// The replicated state. All replicas execute the same commands in the same order, so the state must depend on nothing else: no clock, no
 /// random numbers.
 pub trait StateMachine {
@@ -112,6 +126,19 @@ pub trait StateMachine {
         let reader: Box<dyn Any> = reader;
         reader.downcast::<Vec<u8>>().is_ok_and(|bytes| self.restore(&bytes))
     }
+
+    /// The following commands are of this slot, or the following snapshot precedes it.
+    #[doc(hidden)]
+    fn enter_slot(&mut self, _slot: u64) {}
+    /// `Some` for a [`DiskState`](crate::DiskState). Its snapshots are as of its last commit.
+    #[doc(hidden)]
+    fn own_storage(&self) -> Option<&Committed> {
+        None
+    }
+    #[doc(hidden)]
+    fn commit_own_storage(&mut self, _committed: Committed) {}
+    #[doc(hidden)]
+    fn sync_own_storage(&mut self) {}
 }
 
 /// A state for tests: all commands, one after the other.

@@ -32,6 +32,7 @@
 //! | `recovery` | what an earlier incarnation has voted, and may have forgotten |
 //! | `log`, `catch_up` | what slots have decided; serving a replica that is behind, and learning when this one is |
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
+//! | `own_storage` | the commits of a state machine that keeps its state on disk |
 //! | `membership` | which replicas there are, and how that changes |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
@@ -47,6 +48,7 @@ mod integrity;
 mod leadership;
 mod log;
 mod membership;
+mod own_storage;
 mod proposals;
 mod reads;
 mod recovery;
@@ -56,6 +58,7 @@ mod voting;
 
 pub use answers::Answered;
 pub use forwarding::ForwardReason;
+pub(crate) use own_storage::CommitTimer;
 pub use reads::CLOCK;
 pub use recovery::{Incarnations, Past, VOTES, Vote};
 pub(crate) use snapshots::head_length;
@@ -320,6 +323,7 @@ impl<S: StateMachine> Replica<S> {
             }
         }
         let is_replaced = self.proposals.close(slot).is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
+        self.machine.enter_slot(slot);
         let Executed { own, foreign, has_gap } = self.execute(batch);
         if own || foreign {
             self.leadership.count_own_slot(!foreign);

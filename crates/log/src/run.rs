@@ -9,6 +9,7 @@ pub(crate) use admission::Contact;
 use crate::environment::Environment;
 use crate::error::ReplicaError;
 use crate::server::{Ending, Parts};
+use crate::settings::Settings;
 use crate::{Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
@@ -90,6 +91,15 @@ pub fn join<S: StateMachine, F: Protocol>(setup: &Setup, client_address: SocketA
 /// # Errors
 /// As for those; also if the state of this replica differs from that of a majority.
 pub fn run_as<S: StateMachine, F: Protocol>(config: &Config, start: &Start, machine: S, protocol: F) -> Result<Served, NetError> {
+    run_with(&config.clone().into(), start, machine, protocol)
+}
+
+pub(crate) fn run_with<S: StateMachine, F: Protocol>(
+    config: &Settings,
+    start: &Start,
+    machine: S,
+    protocol: F,
+) -> Result<Served, NetError> {
     let admission = Admission::ask(&Environment::os(), config, start).map_err(|error| error.into_public("configuration"))?;
     let served = Scheduler::block_on(async |scheduler| replicate(&scheduler, &admission, config, machine, protocol).await);
     served.map_err(|error| error.into_public(admission.own.name()))
@@ -132,7 +142,7 @@ impl Driver for Scheduler {
 pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     driver: &impl Driver,
     admission: &Admission,
-    config: &Config,
+    config: &Settings,
     machine: S,
     protocol: F,
 ) -> Result<Served, ReplicaError> {
@@ -141,7 +151,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config)?;
-    config.access_warning(&own.clients).inspect(config.on_event);
+    config.access_warning(&own.clients).inspect(|warning| config.events.emit(warning));
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
         let mut server = Server::new(env, me, members, config, directory, parts);
@@ -154,7 +164,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
             Ending::Redirected(later) => later.clone(),
         };
         let event = Event::info("members").with("slot", replica.applied());
-        (config.on_event)(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
+        config.events.emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
         let Some(next) = admission.place(&replica, &members) else { return Ok(served) };
         let replica = match ending {
             Ending::Redirected(_) => replica.skip_to_epoch(next, &members, env.system.random()),

@@ -74,6 +74,7 @@ use crate::machine::StateMachine;
 use crate::members::Members;
 use crate::network::Network;
 use crate::replica::{Replica, VOTES, WINDOW};
+use crate::settings::Settings;
 use crate::{Config, Setup};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
@@ -135,7 +136,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         (members, setup): (&Members, &Setup),
         parts: Parts<S, F>,
     ) -> Result<(Served, Parts<S, F>), NetError> {
-        let config = Config { timeout: cluster.round_timeout, ..Config::from(setup) };
+        let config = Settings::from(Config { timeout: cluster.round_timeout, ..Config::from(setup) });
         let mut server = Server::new(&Environment::os(), me, members.clone(), &config, Directory::default(), parts);
         // Its caller goes on with the members of the log, so it cannot be redirected.
         server.peers.changes.may_redirect = false;
@@ -148,7 +149,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         env: &Environment,
         me: Pid,
         members: Members,
-        config: &Config,
+        config: &Settings,
         directory: Directory,
         (mut replica, disk, protocol): Parts<S, F>,
     ) -> Self {
@@ -168,11 +169,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             heartbeats: Heartbeats::new(n),
             comparison: Comparison::default(),
             versions: Versions::default(),
-            outgoing: Outgoing::default(),
+            outgoing: Outgoing::new(config.retained_log),
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
-            shutdown: Shutdown::new(config.ends),
-            events: Events::new(config.on_event),
+            shutdown: Shutdown::new(config.stops.clone()),
+            events: Events::new(config.events.clone()),
             timing: Timing::new(config.timeout),
             env: env.clone(),
             now: 0,
@@ -374,7 +375,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
         let is_postponed = self.postpones_snapshot();
-        let Some(disk) = &mut self.disk else { return Ok(false) };
+        let Some(disk) = &mut self.disk else {
+            if self.outgoing.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
+                self.replica.commit_storage();
+            }
+            return Ok(false);
+        };
         disk.postpone(is_postponed);
         disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;

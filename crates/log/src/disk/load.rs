@@ -82,6 +82,8 @@ impl<S: StateMachine> Loader for Replica<S> {
 pub(super) struct Loaded {
     pub(super) past: Past,
     pub(super) standing: Standing,
+    /// The journals know of no slot from this one on that was applied.
+    pub(super) journaled: u64,
     /// The number of the snapshot, or 0; and its length.
     pub(super) first: u64,
     pub(super) snapshot_bytes: u64,
@@ -138,8 +140,9 @@ pub(super) fn load(files: &Files, owner: &Owner, loader: &mut dyn Loader) -> Res
         loader.journal(&mut reading);
         loader.rejection().map_or(Ok(()), |failure| Err(failure.at(files.path("journal", number))))?;
     }
+    let journaled = reading.applied();
     let (past, standing) = reading.end();
-    Ok(Loaded { past, standing, first, snapshot_bytes, filled })
+    Ok(Loaded { past, standing, journaled, first, snapshot_bytes, filled })
 }
 
 /// Refuses a journal whose end no crash can have left. Earlier releases name a journal before its first write, but write it before the

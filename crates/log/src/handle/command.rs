@@ -10,7 +10,7 @@
 pub const MAX_PROPOSAL: usize = 64 << 20;
 
 /// How many bytes stand before the command.
-const HEAD: usize = 19;
+pub(crate) const HEAD: usize = 19;
 /// How many bytes of a command one part has at most.
 const PART: usize = crate::MAX_COMMAND - HEAD;
 
@@ -25,6 +25,8 @@ pub(crate) enum RecordKind {
     Read,
     /// A [verdict](super::panics) on a command that has panicked.
     Verdict,
+    /// Like `Last`, for a command that begins with a [tag](super::request_id::Tag).
+    Tagged,
 }
 
 /// A record of the log.
@@ -53,6 +55,7 @@ impl<'a> Record<'a> {
             1 => RecordKind::Part,
             2 => RecordKind::Read,
             3 => RecordKind::Verdict,
+            4 => RecordKind::Tagged,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));
@@ -69,12 +72,12 @@ impl<'a> Record<'a> {
     }
 }
 
-/// The parts of a command, the last one marked. An empty command is one part.
-pub(crate) fn parts(command: &[u8]) -> impl Iterator<Item = (RecordKind, &[u8])> {
+/// The parts of a command, the last one of this kind. An empty command is one part.
+pub(crate) fn parts(command: &[u8], last: RecordKind) -> impl Iterator<Item = (RecordKind, &[u8])> {
     let count = command.len().div_ceil(PART).max(1);
     (1..=count).map(move |k| {
         let end = command.len().min(k * PART);
-        (if k == count { RecordKind::Last } else { RecordKind::Part }, &command[(k - 1) * PART..end])
+        (if k == count { last } else { RecordKind::Part }, &command[(k - 1) * PART..end])
     })
 }
 
@@ -88,7 +91,7 @@ mod tests {
             let command: Vec<u8> = (0..length).map(|k| k as u8).collect();
             let mut whole = vec![];
             let mut ends = 0;
-            for (number, (kind, bytes)) in parts(&command).enumerate() {
+            for (number, (kind, bytes)) in parts(&command, RecordKind::Last).enumerate() {
                 let record = Record { kind, version: 3, incarnation: u64::MAX - 1, number: number as u64, bytes };
                 let mut written = vec![];
                 record.write(&mut written);

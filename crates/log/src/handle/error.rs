@@ -1,21 +1,24 @@
 //! The errors of requests.
 
-use std::fmt;
-
 /// Why a request has no answer. Each variant says whether the command may have been executed.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error {
     /// The replica did not start, or has ended with an error. The command was not executed, and will not be.
+    #[error("the replica is not running: {0}")]
     Failed(String),
     /// The replica was closed. The command was not executed, and will not be.
+    #[error("not executed: the replica was closed")]
     Closed,
     /// The command would not be read back unchanged, is longer than [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds
     /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes waiting in a log that makes no progress. It was not executed.
+    #[error("not executed: {0}")]
     Refused(String),
     /// The command may have been executed: the replica stopped before it knew the outcome, or installed a snapshot that includes it.
+    #[error("unknown whether the command was executed")]
     Unknown,
     /// [`State::apply`](crate::State::apply) panicked with this message. The state is as it was before the command, and the log records
     /// that, so that a repaired program does not execute it either.
+    #[error("not executed: the state machine panicked: {0}")]
     Panicked(String),
 }
 
@@ -26,16 +29,85 @@ impl Error {
     }
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Failed(why) => write!(f, "the replica is not running: {why}"),
-            Error::Closed => f.write_str("not executed: the replica was closed"),
-            Error::Refused(why) => write!(f, "not executed: {why}"),
-            Error::Unknown => f.write_str("unknown whether the command was executed"),
-            Error::Panicked(message) => write!(f, "not executed: the state machine panicked: {message}"),
-        }
+/// Why a [`Request`](crate::Request) has no answer.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RequestError {
+    /// The command may have been executed, or may still be: the deadline passed or the replica stopped after the log had it.
+    #[error("no answer came: unknown whether the request was executed")]
+    Unknown,
+    /// The request was cancelled, or its deadline passed, before the log had it. This attempt was not executed, and will not be.
+    #[error("not executed: the request timed out or was cancelled before the log had it")]
+    Cancelled,
+    /// This attempt was not executed, for a reason that any command can have. It is never [`Error::Unknown`].
+    #[error(transparent)]
+    NotExecuted(Error),
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the cluster is being upgraded from a release without
+    /// request ids. This attempt was not executed.
+    #[error("not executed: the replica cannot take the request now")]
+    Busy,
+    /// The log keeps [`MAX_KEPT`](crate::RequestId::MAX_KEPT) requests, and takes no new id until some expire. It was not executed.
+    #[error("not executed: the log keeps as many request ids as it can; let clients count their requests, or keep ids for a shorter time")]
+    TooManyIds,
+    /// A different command with this id was executed. This one was not.
+    #[error("not executed: a different command had this request id")]
+    IdReused,
+    /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later. An earlier attempt may have been executed.
+    #[error("the client has gone on too far for the log to know whether this request was executed")]
+    TooOld,
+    /// An earlier attempt was executed. Its answer was too large to keep, or cannot be encoded or decoded.
+    #[error("the request was executed before, but its answer is not kept")]
+    AnswerLost,
+}
+
+impl RequestError {
+    /// Whether another attempt with the same [id](crate::RequestId) may get an answer, at this replica or another one.
+    pub fn is_transient(&self) -> bool {
+        matches!(
+            self,
+            RequestError::Unknown
+                | RequestError::Cancelled
+                | RequestError::TooManyIds
+                | RequestError::Busy
+                | RequestError::NotExecuted(Error::Closed | Error::Failed(_))
+        )
+    }
+
+    /// For a command without an id and a deadline.
+    pub(crate) fn into_plain(self) -> Error {
+        if let RequestError::NotExecuted(error) = self { error } else { Error::Unknown }
     }
 }
 
-impl std::error::Error for Error {}
+impl From<Error> for RequestError {
+    fn from(error: Error) -> RequestError {
+        if error == Error::Unknown { RequestError::Unknown } else { RequestError::NotExecuted(error) }
+    }
+}
+
+/// Why a [`Subscription`](crate::Subscription) has no next entry.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SubscriptionError {
+    /// This replica lacks entries after the position of the subscriber. Another replica may have them; otherwise begin again with
+    /// [`Log::read_and_subscribe`](crate::Log::read_and_subscribe).
+    #[error("the subscriber has fallen behind: this replica has only the entries after index {missed_until}")]
+    Lagged {
+        /// The replica has all entries after this index.
+        missed_until: u64,
+    },
+    /// The replica has ended, and the subscriber has taken all its entries.
+    #[error("the replica has ended")]
+    Ended(#[source] Error),
+    /// The replica was not started with [`Builder::keep_entries`](crate::Builder::keep_entries).
+    #[error("the replica keeps no entries for subscriptions: start it with `Builder::keep_entries`")]
+    NotKept,
+    /// The replica has decoded the command, but the subscriber's thread cannot.
+    #[error("the command at index {index} cannot be decoded: {why}")]
+    Undecodable {
+        /// Its index.
+        index: u64,
+        /// The message of the decoder.
+        why: String,
+    },
+}

@@ -1,63 +1,95 @@
 //! Why a typed state cannot go on.
 
+use super::disk_state::StorageError;
 use super::panics::CommandId;
+use crate::Fault;
 use crate::encoding::{DecodeError, EncodeError};
-use std::fmt;
+use std::sync::{Arc, OnceLock};
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum StateFault {
-    /// The log has commands of a later version than this program knows.
-    Version {
-        found: u16,
-        known: u16,
-    },
+    #[error("the log has commands of version {found}, but this program supports only versions up to {known}: upgrade it")]
+    Version { found: u16, known: u16 },
+    #[error("the log has a record of a later release, or of another state machine")]
     UnknownRecord,
-    Command {
-        version: u16,
-        error: DecodeError,
-    },
+    #[error("the log has a command with a request id, but this program keeps no answers: set `ANSWERS` to `Answers::KEPT`")]
+    AnswersNotKept,
+    #[error("this program cannot decode a command of version {version}: {error}")]
+    Command { version: u16, error: DecodeError },
+    #[error("it is of a later release, or of another state machine")]
     UnknownSnapshotFormat,
+    #[error("this program cannot decode the state: {0}")]
     Snapshot(DecodeError),
+    #[error("this program does not read the state to its end")]
     SnapshotTooLong,
+    #[error("the state cannot be serialized: {0}")]
     Unserializable(EncodeError),
-    /// A snapshot that was just written cannot be read.
+    #[error("the state is serialized so that it cannot be read back ({0})")]
     Unreadable(Box<StateFault>),
-    /// A snapshot that was just written is read as another state.
+    #[error("the state is serialized so that it would be read back with another value")]
     Altered,
-    /// The state machine has panicked outside of `apply`, with this message.
+    #[error("serializing or deserializing the state has panicked: {0}")]
     Panicked(String),
-    /// Another replica has executed this command, but here it panics.
+    #[error("{0} panics here, but another replica has executed it: run the program of that replica")]
     PanicsHere(CommandId),
-    /// This command has panicked at another replica, but was executed here and cannot be undone.
+    #[error(
+        "{0} has panicked at another replica, but was executed here: restart this replica, and if that fails too, empty its data directory"
+    )]
     ExecutedHere(CommandId),
+    #[error("`{step}` of the state on disk has failed: {1}", step = .0.name())]
+    Storage(StorageStep, StorageError),
+    #[error("the record {0:?} of the state on disk is missing, damaged, or of a later release")]
+    Record(String),
+    #[error(
+        "the state on disk is at slot {stored}, but it was durable up to slot {needed}, and the journals before that are gone; was it deleted \
+         or replaced by an older copy? Put it back, or replace this replica"
+    )]
+    StorageBehind { stored: u64, needed: u64 },
+    #[error(
+        "the installed state has the records of slot {found}, but the snapshot is of slot {expected}: a snapshot must hold the state and the \
+         records as of the last commit"
+    )]
+    WrongSnapshot { found: u64, expected: u64 },
+    #[error("`sync` of the state on disk reports the durable index {found}, but the last commit had {expected}")]
+    NotDurable { found: u64, expected: u64 },
 }
 
-impl fmt::Display for StateFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            StateFault::Version { found, known } => {
-                write!(f, "the log has commands of version {found}, but this program supports only versions up to {known}: upgrade it")
-            }
-            StateFault::UnknownRecord => f.write_str("the log has a record of a later release, or of another state machine"),
-            StateFault::Command { version, error } => write!(f, "this program cannot decode a command of version {version}: {error}"),
-            StateFault::UnknownSnapshotFormat => f.write_str("it is of a later release, or of another state machine"),
-            StateFault::Snapshot(error) => write!(f, "this program cannot decode the state: {error}"),
-            StateFault::SnapshotTooLong => f.write_str("this program does not read the state to its end"),
-            StateFault::Unserializable(error) => write!(f, "the state cannot be serialized: {error}"),
-            StateFault::Unreadable(fault) => write!(f, "the state is serialized so that it cannot be read back ({fault})"),
-            StateFault::Altered => f.write_str("the state is serialized so that it would be read back with another value"),
-            StateFault::Panicked(message) => write!(f, "serializing or deserializing the state has panicked: {message}"),
-            StateFault::PanicsHere(command) => {
-                write!(f, "{command} panics here, but another replica has executed it: run the program of that replica")
-            }
-            StateFault::ExecutedHere(command) => {
-                write!(
-                    f,
-                    "{command} has panicked at another replica, but was executed here: restart this replica, and if that fails too, empty its data directory"
-                )
-            }
-        }
+/// A method of [`DiskState`](crate::DiskState).
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum StorageStep {
+    Apply,
+    Commit,
+    Sync,
+    Records,
+    Snapshot,
+    Receive,
+    Install,
+}
+
+impl StorageStep {
+    fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
     }
 }
 
-impl std::error::Error for StateFault {}
+/// The first fault of a machine. The jobs that write its snapshots can set it, too.
+#[derive(Clone, Default)]
+pub(crate) struct FaultCell(Arc<OnceLock<Fault>>);
+
+impl FaultCell {
+    #[cold]
+    pub(crate) fn set(&self, fault: StateFault) {
+        self.0.get_or_init(|| Arc::new(fault));
+    }
+
+    #[inline]
+    pub(crate) fn get(&self) -> Option<&Fault> {
+        self.0.get()
+    }
+}
+
+/// The message of a panic.
+pub(crate) fn message(panic: &(dyn std::any::Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
+    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".into())
+}

@@ -2,22 +2,26 @@
 //! the replica.
 
 use super::command::{Record, RecordKind};
-use super::fault::StateFault;
+use super::entries::{Entries, Label, first_index};
+use super::error::{Error, RequestError};
+use super::executor::{Execution, Executor, Failure, Replicated, check_version};
+use super::fault::{FaultCell, StateFault};
+use super::head::{Head, Proposer};
 use super::panics::{CommandId, Verdict};
-use super::requests::Requests;
-use super::snapshot::{Decoded, Head, Proposer, Reading, Snapshot};
-use super::state::{Entry, State};
-use super::undo::{Execution, Failure, Undo};
+use super::request_id::Tag;
+use super::requests::{Requests, View};
+use super::state::Entry;
 use crate::encoding::{Format, command_format};
 use crate::environment::Environment;
+use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
-use crate::{Config, Error, Event, Fault, SnapshotReader, SnapshotWriter, StateMachine};
-use std::any::Any;
+use crate::machine::Committed;
+use crate::{Event, Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// After so long a run of a program without commands is forgotten, and so is a verdict; in milliseconds.
@@ -25,64 +29,56 @@ const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
 /// How many names of dropped fields are reported.
 const MAX_DROPPED: usize = 256;
 
+type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
+
 /// The state machine that the replica executes.
-pub(crate) struct Machine<S: State> {
+pub(crate) struct Machine<S: Replicated> {
     head: Head,
-    undo: Undo<S>,
+    executor: S::Executor,
     requests: Rc<RefCell<Requests<S>>>,
+    entries: Arc<Entries>,
+    /// The slot that is being applied, and the index of its last record so far.
+    slot: u64,
+    index: u64,
     /// The first verdict on commands that the journals hold and that are still to be replayed.
     previewed: BTreeMap<CommandId, Verdict>,
     /// The unknown empty fields that were reported.
     dropped: BTreeSet<String>,
-    /// The jobs that write snapshots can set it, too.
-    fault: Arc<OnceLock<Fault>>,
-    env: Environment,
-    on_event: fn(&Event),
+    fault: FaultCell,
+    events: EventSink,
 }
 
-fn check_version<S: State>(found: u16) -> Result<(), StateFault> {
-    if found > S::VERSION { Err(StateFault::Version { found, known: S::VERSION }) } else { Ok(()) }
-}
-
-#[cold]
-fn set_fault(cell: &OnceLock<Fault>, fault: StateFault) {
-    cell.get_or_init(|| Arc::new(fault));
-}
-
-impl<S: State> Machine<S> {
-    pub(crate) fn new(env: &Environment, state: S, requests: Rc<RefCell<Requests<S>>>, config: &Config) -> Machine<S> {
-        Machine {
-            head: Head::default(),
-            undo: Undo::new(state, env.system.clone()),
-            requests,
-            previewed: BTreeMap::new(),
-            dropped: BTreeSet::new(),
-            fault: Arc::default(),
-            env: env.clone(),
-            on_event: config.on_event,
+impl<S: Replicated> Machine<S> {
+    pub(crate) fn new(
+        env: &Environment,
+        state: S,
+        requests: Rc<RefCell<Requests<S>>>,
+        entries: Arc<Entries>,
+        events: EventSink,
+    ) -> Machine<S> {
+        let (head, executor, fault) = (Head::default(), S::Executor::new(state, env), FaultCell::default());
+        let (previewed, dropped) = Default::default();
+        let mut machine = Machine { head, executor, requests, entries, slot: 0, index: 0, previewed, dropped, fault, events };
+        match machine.executor.load() {
+            Ok(head) => {
+                machine.enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
+                machine.take_head(head);
+            }
+            Err(fault) => machine.fault.set(fault),
         }
+        machine
     }
 
-    fn install(&mut self, decoded: Decoded<S>) -> bool {
-        let checked = decoded.and_then(|decoded| check_version::<S>(decoded.0.version).map(|()| decoded));
-        let (Snapshot { head, state, .. }, format) = match checked {
-            Ok(decoded) => decoded,
-            Err(_) if injected(Bug::RestoreUnchecked) => return false,
-            Err(fault) => {
-                set_fault(&self.fault, fault);
-                return false;
-            }
-        };
+    /// The executor has a state that precedes the current slot, and this is its head.
+    fn take_head(&mut self, head: Head) {
         self.head = head;
-        let old = std::mem::replace(&mut self.undo, Undo::new(state, self.env.system.clone()));
-        self.env.free(Some(old));
+        let last_index = self.head.last_index.unwrap_or(self.index);
+        self.head.last_index = self.entries.are_kept().then_some(last_index);
+        self.entries.skip_to(last_index);
         let mut requests = self.requests.borrow_mut();
         let last = self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
         requests.took_over(last, &self.head.panics.open);
-        if format == Format::Cbor {
-            requests.format = format;
-        }
-        true
+        requests.counters.ids = self.head.completed.len() as u64;
     }
 
     /// The whole command, if this is its last part and it was not executed before.
@@ -109,11 +105,13 @@ impl<S: State> Machine<S> {
 
     #[inline]
     fn execute(&mut self, record: &Record<'_>) -> Result<(), StateFault> {
-        check_version::<S>(record.version)?;
-        let answer = match self.collect(record) {
-            Some(verdict) if record.kind == RecordKind::Verdict => self.judge(&verdict).map(|()| None)?,
-            Some(command) => Some(self.run(record, &command)?),
-            None => None,
+        check_version::<S::Executor>(record.version)?;
+        self.index += 1;
+        let answer = match (self.collect(record), record.kind) {
+            (Some(verdict), RecordKind::Verdict) => self.judge(&verdict).map(|()| None)?,
+            (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
+            (Some(command), _) => Some(self.run(record, &command)?),
+            (None, _) => None,
         };
         let mut requests = self.requests.borrow_mut();
         if record.incarnation == requests.incarnation {
@@ -122,42 +120,88 @@ impl<S: State> Machine<S> {
         Ok(())
     }
 
+    /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a retry runs again.
+    fn run_once(&mut self, record: &Record<'_>, tagged: &[u8]) -> Result<Outcome<S>, StateFault> {
+        let (tag, command) = Tag::read(tagged).ok_or(StateFault::UnknownRecord)?;
+        let keeping = S::Executor::ANSWERS.0.ok_or(StateFault::AnswersNotKept)?;
+        match self.head.completed.look_up(&tag) {
+            Ok(None) => {}
+            Ok(Some(answer)) => {
+                self.requests.borrow_mut().counters.repeated += 1;
+                return Ok((keeping.decode)(answer).ok_or(RequestError::AnswerLost));
+            }
+            Err(error) => return Ok(Err(error)),
+        }
+        let outcome = self.run(record, command)?;
+        if let Ok(answer) = &outcome {
+            self.head.completed.insert(&tag, (keeping.encode)(answer), self.head.time);
+            let mut requests = self.requests.borrow_mut();
+            // A kept answer is as final as one that was sent.
+            requests.answers += 1;
+            requests.counters.ids = self.head.completed.len() as u64;
+        }
+        Ok(outcome)
+    }
+
     #[inline]
-    fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Result<S::Answer, Error>, StateFault> {
+    fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         // Such a command proves that all members know format 2, and verdicts.
         let is_upgraded = command_format(command) == Ok(Format::Cbor);
-        if is_upgraded {
-            self.requests.borrow_mut().format = Format::Cbor;
-        }
-        let answers = self.requests.borrow().answers;
-        let Machine { dropped, on_event, .. } = self;
+        let answers = {
+            let mut requests = self.requests.borrow_mut();
+            if is_upgraded {
+                requests.format = Format::Cbor;
+            }
+            requests.counters.commands += 1;
+            requests.answers
+        };
+        let Machine { dropped, events, .. } = self;
         let mut report = |field: &str| {
             if dropped.len() < MAX_DROPPED && dropped.insert(field.into()) {
-                on_event(&Event::warn("unknown_field").with("field", field));
+                events.emit(&Event::warn("unknown_field").with("field", field));
             }
         };
         let outcome = match self.previewed.get(&id) {
             Some(Verdict::Void) => Err(Failure::Panicked("the log records that it has panicked".into())),
-            _ => self.undo.apply(command, Execution { id, entry, answers }, &mut report),
+            _ => self.executor.apply(command, Execution { id, entry, answers }, &mut report),
         };
         match outcome {
-            Ok(answer) => Ok(Ok(answer)),
-            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => Ok(Err(Error::Refused(fault.to_string()))),
+            Ok(answer) => {
+                if self.entries.are_kept() {
+                    self.publish(Label { index: self.index, entry, id }, command);
+                }
+                Ok(Ok(answer))
+            }
+            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => Ok(Err(Error::Refused(fault.to_string()).into())),
             Err(Failure::Fault(fault)) => Err(fault),
             Err(Failure::Panicked(message)) => {
                 self.note_panic(id, &message, is_upgraded);
-                Ok(Err(Error::Panicked(message)))
+                Ok(Err(Error::Panicked(message).into()))
             }
+        }
+    }
+
+    /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on earlier commands.
+    fn publish(&mut self, label: Label, command: &[u8]) {
+        self.head.last_index = Some(label.index);
+        self.entries.push(label, command);
+        let doubts = &mut self.requests.borrow_mut().doubts;
+        if doubts.is_empty() {
+            self.entries.release(label.index);
+        } else {
+            let entries = self.entries.clone();
+            doubts.hold(Box::new(move || entries.release(label.index)));
         }
     }
 
     #[cold]
     fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
         self.head.panicked += 1;
+        self.requests.borrow_mut().counters.panicked += 1;
         let event = Event::warn("panicked").with("proposer", format_args!("{:016x}", id.incarnation));
-        (self.on_event)(&event.with("number", id.number).with("message", message));
+        self.events.emit(&event.with("number", id.number).with("message", message));
         if needs_verdict && !injected(Bug::PanicUnrecorded) {
             self.head.panics.open.insert(id);
             self.requests.borrow_mut().doubts.add(id);
@@ -171,7 +215,8 @@ impl<S: State> Machine<S> {
         if panics.settled.contains_key(&id) {
             return Ok(());
         }
-        let (has_panicked, is_final) = (panics.open.contains(&id), !self.undo.can_revoke(id, requests.answers));
+        let (has_panicked, is_final) =
+            (panics.open.contains(&id), !self.executor.can_revoke(id, requests.answers) || self.entries.is_delivered(id));
         match verdict {
             Verdict::Doubt => {
                 if is_final && !has_panicked {
@@ -186,9 +231,11 @@ impl<S: State> Machine<S> {
             Verdict::Void if is_final || panics.open.iter().any(|open| self.previewed.get(open) != Some(&Verdict::Void)) => {
                 return Err(StateFault::ExecutedHere(id));
             }
+            Verdict::Void if !self.entries.withdraw(id) => return Err(StateFault::ExecutedHere(id)),
             Verdict::Void => {
-                self.undo.revoke(id)?;
-                (self.on_event)(&Event::warn("undone").with("proposer", format_args!("{:016x}", id.incarnation)).with("number", id.number));
+                self.executor.revoke(id)?;
+                self.events
+                    .emit(&Event::warn("undone").with("proposer", format_args!("{:016x}", id.incarnation)).with("number", id.number));
             }
         }
         panics.open.remove(&id);
@@ -198,20 +245,20 @@ impl<S: State> Machine<S> {
     }
 }
 
-impl<S: State> StateMachine for Machine<S> {
+impl<S: Replicated> StateMachine for Machine<S> {
     fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
         let result = match Record::read(command) {
             Some(record) if record.kind == RecordKind::Read => {
                 let mut requests = self.requests.borrow_mut();
                 if record.incarnation == requests.incarnation {
-                    requests.answer(record.number, self.undo.state());
+                    requests.answer(record.number, View { state: self.executor.state(), last_index: self.head.last_index.unwrap_or(0) });
                 }
                 Ok(())
             }
             Some(record) => self.execute(&record),
             None => Err(StateFault::UnknownRecord),
         };
-        result.unwrap_or_else(|fault| set_fault(&self.fault, fault));
+        result.unwrap_or_else(|fault| self.fault.set(fault));
     }
 
     #[inline]
@@ -220,7 +267,8 @@ impl<S: State> StateMachine for Machine<S> {
     }
 
     fn needs_preview(&self) -> bool {
-        true
+        // A state on disk stops at a panic, so its log has no verdicts.
+        self.own_storage().is_none()
     }
 
     fn preview(&mut self, command: &[u8]) {
@@ -236,16 +284,19 @@ impl<S: State> StateMachine for Machine<S> {
 
     fn time(&mut self, now: u64) {
         self.head.time = now;
+        if !self.head.completed.is_empty() {
+            self.head.completed.expire(now);
+            self.requests.borrow_mut().counters.ids = self.head.completed.len() as u64;
+        }
     }
 
     fn program_version(&self) -> u32 {
-        S::VERSION.into()
+        S::Executor::VERSION.into()
     }
 
     fn digest(&self) -> Option<crate::FrozenDigest> {
         // Until the verdict, a repaired program has another state.
-        let state = self.head.panics.open.is_empty().then(|| self.undo.state().clone())?;
-        Some(Box::new(move || super::digest::digest(&state)))
+        self.head.panics.open.is_empty().then(|| self.executor.digest())?
     }
 
     fn snapshot(&self, out: &mut Vec<u8>) {
@@ -266,21 +317,53 @@ impl<S: State> StateMachine for Machine<S> {
     }
 
     fn restore(&mut self, snapshot: &[u8]) -> bool {
-        self.install(Snapshot::read(snapshot))
+        let mut reader = self.snapshot_reader();
+        let is_readable = reader.put(snapshot);
+        self.adopt(reader) && is_readable
     }
 
     fn snapshot_writer(&self) -> SnapshotWriter {
-        let snapshot = Snapshot { version: S::VERSION, head: self.head.clone(), state: self.undo.state().clone() };
-        let (format, fault) = (self.requests.borrow().format, self.fault.clone());
-        Arc::new(move |take| snapshot.write(format, take).map_err(|error| set_fault(&fault, error)) == Ok(true))
+        self.executor.writer(&self.head, self.requests.borrow().format, self.fault.clone())
     }
 
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
-        Box::new(Reading::<S>::default())
+        self.executor.reader()
     }
 
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
-        let reader: Box<dyn Any> = reader;
-        reader.downcast::<Reading<S>>().is_ok_and(|reader| self.install(reader.end()))
+        match self.executor.install(reader, self.slot) {
+            Ok((head, format)) => {
+                self.take_head(head);
+                let mut requests = self.requests.borrow_mut();
+                requests.counters.snapshots += 1;
+                if format == Format::Cbor {
+                    requests.format = format;
+                }
+                true
+            }
+            Err(_) if injected(Bug::RestoreUnchecked) => false,
+            Err(fault) => {
+                self.fault.set(fault);
+                false
+            }
+        }
+    }
+
+    #[inline]
+    fn enter_slot(&mut self, slot: u64) {
+        (self.slot, self.index) = (slot, first_index(slot));
+    }
+
+    #[inline]
+    fn own_storage(&self) -> Option<&Committed> {
+        self.executor.committed()
+    }
+
+    fn commit_own_storage(&mut self, committed: Committed) {
+        self.executor.commit(&mut self.head, committed).unwrap_or_else(|fault| self.fault.set(fault));
+    }
+
+    fn sync_own_storage(&mut self) {
+        self.executor.sync().unwrap_or_else(|fault| self.fault.set(fault));
     }
 }

@@ -1,15 +1,18 @@
 //! The queue from handles in any thread to the replica's thread.
 
+use super::entries::Entries;
 use super::pending::Sender;
-use super::requests::{Answering, Question, REQUEST_BYTES, Requests};
-use super::status::{Board, Status};
+use super::requests::{Answering, Proposal, Question, REQUEST_BYTES, Requests};
+use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use crate::encoding::Format;
 use crate::environment::System;
+use crate::settings::Settings;
 use crate::{Embedded, Protocol, ReplicaHandle};
-use crate::{Error, Log, State};
+use crate::{Error, Log, Replicated, RequestError};
 use heardof_net::Waker;
 use std::cell::RefCell;
+use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -24,20 +27,23 @@ const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
 const UPGRADE_TIMEOUT: u64 = 2000;
 
 /// Encoded commands, each with the channel for its answer.
-type Proposals<S> = Strings<Sender<<S as State>::Answer>>;
+type Proposals<S> = Strings<Proposal<<S as Replicated>::Answer>>;
 
 /// What handles and the replica share.
-pub(crate) struct Queue<S: State> {
+pub(crate) struct Queue<S: Replicated> {
     waiting: Mutex<Waiting<S>>,
     /// Notified when requests have been executed, or the replica ends.
     has_room: Condvar,
     /// All members can read format 2.
     is_upgraded: AtomicBool,
     pub(crate) board: Arc<Board>,
+    pub(crate) entries: Arc<Entries>,
+    /// A handle does not call the callbacks in them, so it stays unwind safe.
+    pub(crate) settings: AssertUnwindSafe<Settings>,
 }
 
 /// What the replica has not taken yet.
-struct Waiting<S: State> {
+struct Waiting<S: Replicated> {
     commands: Proposals<S>,
     questions: Vec<Question<S>>,
     waker: Option<Waker>,
@@ -59,11 +65,17 @@ enum Pressure {
     Stalled,
 }
 
-impl<S: State> Waiting<S> {
+impl<S: Replicated> Waiting<S> {
     #[inline]
     fn untaken_bytes(&self) -> usize {
         self.commands.size() + REQUEST_BYTES * (self.commands.len() + self.questions.len())
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum IfFull {
+    Block,
+    Refuse,
 }
 
 /// What has become of the replica.
@@ -74,8 +86,8 @@ enum Life {
     Ended(Error),
 }
 
-impl<S: State> Queue<S> {
-    pub(crate) fn new(opening: Sender<Log<S>>) -> Queue<S> {
+impl<S: Replicated> Queue<S> {
+    pub(crate) fn new(opening: Sender<Log<S>>, settings: Settings) -> Queue<S> {
         let opening = Some(opening);
         let waiting = Waiting {
             commands: Strings::default(),
@@ -87,7 +99,15 @@ impl<S: State> Queue<S> {
             taken_bytes: 0,
             pressure: Pressure::None,
         };
-        Queue { waiting: Mutex::new(waiting), has_room: Condvar::new(), is_upgraded: false.into(), board: Arc::default() }
+        let (entries, settings) = (Arc::new(Entries::new(settings.kept_entries)), AssertUnwindSafe(settings));
+        Queue {
+            waiting: Mutex::new(waiting),
+            has_room: Condvar::new(),
+            is_upgraded: false.into(),
+            board: Arc::default(),
+            entries,
+            settings,
+        }
     }
 
     /// The format in which commands are proposed.
@@ -102,14 +122,15 @@ impl<S: State> Queue<S> {
 
     /// The queue, once it has room for so many bytes; or why the request is refused.
     #[inline]
-    fn open(&self, bytes: usize) -> Result<MutexGuard<'_, Waiting<S>>, Error> {
+    fn open(&self, bytes: usize, if_full: IfFull) -> Result<MutexGuard<'_, Waiting<S>>, RequestError> {
         let mut waiting = self.waiting();
         loop {
             match &waiting.life {
                 Life::Runs if waiting.taken_bytes + waiting.untaken_bytes() + bytes <= MAX_QUEUED => return Ok(waiting),
+                Life::Runs if if_full == IfFull::Refuse => return Err(RequestError::Busy),
                 Life::Runs => waiting = self.wait_for_room(waiting)?,
-                Life::Closing(_) => return Err(Error::Closed),
-                Life::Ended(why) => return Err(why.clone()),
+                Life::Closing(_) => return Err(Error::Closed.into()),
+                Life::Ended(why) => return Err(why.clone().into()),
             }
         }
     }
@@ -130,16 +151,16 @@ impl<S: State> Queue<S> {
         Ok(waiting)
     }
 
-    pub(crate) fn propose(&self, command: &[u8], answer: Sender<S::Answer>, wakes: bool) {
-        match self.open(command.len()) {
+    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, wakes: bool) {
+        // Blocking would ignore the deadline of a request.
+        match self.open(command.len(), if proposal.reply.claim().is_some() { IfFull::Refuse } else { IfFull::Block }) {
             Ok(mut waiting) => {
-                waiting.commands.push(answer, |out| out.extend_from_slice(command));
+                waiting.commands.push(proposal, |out| out.extend_from_slice(command));
                 if wakes {
                     wake(waiting);
                 }
             }
-            // The caller may have stopped waiting.
-            Err(why) => _ = answer.send(Err(why)),
+            Err(why) => proposal.reply.send(Err(why)),
         }
     }
 
@@ -148,12 +169,12 @@ impl<S: State> Queue<S> {
     }
 
     pub(crate) fn ask(&self, question: Question<S>) {
-        match self.open(0) {
+        match self.open(0, IfFull::Block) {
             Ok(mut waiting) => {
                 waiting.questions.push(question);
                 wake(waiting);
             }
-            Err(why) => _ = question(Err(why), Answering::Now),
+            Err(why) => _ = question(Err(why.into_plain()), Answering::Now),
         }
     }
 
@@ -171,6 +192,7 @@ impl<S: State> Queue<S> {
     /// The replica has ended, and takes nothing any more.
     pub(crate) fn end(&self, why: &Error) {
         self.board.end(why);
+        self.entries.end(why);
         let mut waiting = self.waiting();
         let life = std::mem::replace(&mut waiting.life, Life::Ended(why.clone()));
         let (mut commands, questions) = (std::mem::take(&mut waiting.commands), std::mem::take(&mut waiting.questions));
@@ -178,7 +200,7 @@ impl<S: State> Queue<S> {
         drop(waiting);
         self.has_room.notify_all();
         opening.into_iter().for_each(|opening| _ = opening.send(Err(why.clone())));
-        commands.drain(|_, answer| _ = answer.send(Err(why.clone())));
+        commands.drain(|_, proposal| proposal.reply.fail(why.clone()));
         questions.into_iter().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
         if let Life::Closing(senders) = life {
             senders.into_iter().for_each(|ended| _ = ended.send(Ok(())));
@@ -187,7 +209,7 @@ impl<S: State> Queue<S> {
 }
 
 /// Wakes the replica after the lock is released: it would wait for the lock at once.
-fn wake<S: State>(mut waiting: MutexGuard<'_, Waiting<S>>) {
+fn wake<S: Replicated>(mut waiting: MutexGuard<'_, Waiting<S>>) {
     if let Some(waker) = waiting.waker.as_ref().filter(|_| !waiting.woken).cloned() {
         waiting.woken = true;
         drop(waiting);
@@ -196,10 +218,9 @@ fn wake<S: State>(mut waiting: MutexGuard<'_, Waiting<S>>) {
 }
 
 /// The program's side of the replica's loop.
-pub(crate) struct Program<S: State> {
+pub(crate) struct Program<S: Replicated> {
     queue: Arc<Queue<S>>,
     requests: Rc<RefCell<Requests<S>>>,
-    version: u16,
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
     opening: Opening,
@@ -216,9 +237,9 @@ enum Opening {
     Done,
 }
 
-impl<S: State> Program<S> {
-    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, version: u16, system: Arc<dyn System>) -> Program<S> {
-        Program { queue, requests, version, taken: Strings::default(), opening: Opening::Starting, system }
+impl<S: Replicated> Program<S> {
+    pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, system: Arc<dyn System>) -> Program<S> {
+        Program { queue, requests, taken: Strings::default(), opening: Opening::Starting, system }
     }
 
     /// Takes what handles have put into the queue.
@@ -234,7 +255,7 @@ impl<S: State> Program<S> {
         std::mem::swap(&mut waiting.commands, &mut self.taken);
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
-        self.taken.drain(|command, answer| requests.put_command(self.version, command, answer));
+        self.taken.drain(|command, proposal| requests.put_command(command, proposal));
         questions.into_iter().for_each(|question| requests.put_question(question));
     }
 
@@ -246,7 +267,7 @@ impl<S: State> Program<S> {
             self.queue.is_upgraded.store(true, Ordering::Relaxed);
             self.requests.borrow_mut().format = Format::Cbor;
         }
-        self.queue.board.post(Status {
+        let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
             leader: replica.leader(),
@@ -254,7 +275,10 @@ impl<S: State> Program<S> {
             replicas: figures.replicas,
             open: figures.open,
             health,
-        });
+        };
+        let requests = self.requests.borrow();
+        self.queue.board.post(status, Measured { figures, counters: requests.counters, queued_bytes: requests.size() as u64 });
+        drop(requests);
         if has_started {
             self.propose_verdicts();
             self.open(is_upgraded);
@@ -287,7 +311,7 @@ impl<S: State> Program<S> {
     }
 }
 
-impl<S: State> Embedded for Program<S> {
+impl<S: Replicated> Embedded for Program<S> {
     fn begin(&mut self, waker: Waker) {
         self.requests.borrow_mut().submit_again();
         self.queue.waiting().waker = Some(waker);
@@ -299,10 +323,13 @@ impl<S: State> Embedded for Program<S> {
                 self.take();
                 self.post_status(replica);
                 let mut requests = self.requests.borrow_mut();
+                let is_ready = replica.health().is_some_and(|health| health.is_ready);
+                requests.release(is_ready && replica.room() > 0);
                 while replica.room() > 0
                     && let Some(record) = requests.submit()
                 {
                     replica.submit(record);
+                    requests.release(is_ready);
                 }
                 requests.has_commands()
             }
@@ -325,7 +352,7 @@ impl<S: State> Embedded for Program<S> {
     }
 }
 
-impl<S: State> Protocol for Program<S> {
+impl<S: Replicated> Protocol for Program<S> {
     type Connection = ();
 
     /// Only replicas have something to say at this port.

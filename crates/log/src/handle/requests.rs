@@ -2,17 +2,24 @@
 
 use super::command::{Record, RecordKind, parts};
 use super::panics::{CommandId, Delivery, Doubts, Verdict};
-use super::pending::Sender;
+use super::request::{Claimant, Reply};
 use super::strings::Strings;
 use crate::encoding::Format;
-use crate::{Error, State};
+use crate::{Error, Replicated, RequestError};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The memory that a request takes besides its command, roughly.
 pub(crate) const REQUEST_BYTES: usize = 128;
 
+/// What a read sees.
+pub(crate) struct View<'a, S> {
+    pub(crate) state: &'a S,
+    /// Where a subscription to the following commands begins.
+    pub(crate) last_index: u64,
+}
+
 /// A closure that reads the state and answers.
-pub(crate) type Question<S> = Box<dyn FnOnce(Result<&S, Error>, Answering) -> Option<Delivery> + Send>;
+pub(crate) type Question<S> = Box<dyn FnOnce(Result<View<'_, S>, Error>, Answering) -> Option<Delivery> + Send>;
 
 /// When an answer is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -24,9 +31,8 @@ pub(crate) enum Answering {
 impl Answering {
     /// Sends the answer, or returns what does that.
     #[inline]
-    pub(crate) fn send<T: 'static>(self, sender: Sender<T>, answer: Result<T, Error>) -> Option<Delivery> {
-        // The caller may have stopped waiting.
-        let deliver = move || _ = sender.send(answer);
+    pub(crate) fn send<T: 'static>(self, reply: Reply<T>, answer: Result<T, RequestError>) -> Option<Delivery> {
+        let deliver = move || reply.send(answer);
         match self {
             Answering::Now => deliver(),
             Answering::Later => return Some(Box::new(deliver)),
@@ -36,16 +42,39 @@ impl Answering {
 }
 
 /// A record that is not executed yet.
-struct Part<S: State> {
+struct Part<S: Replicated> {
     number: u64,
     /// The last part of a command has it.
-    answer: Option<Sender<S::Answer>>,
+    answer: Option<Reply<S::Answer>>,
+}
+
+/// What goes with an encoded command until it has its numbers.
+pub(crate) struct Proposal<A> {
+    /// That of its last part.
+    pub(crate) kind: RecordKind,
+    pub(crate) reply: Reply<A>,
+}
+
+/// What the machine has done since the start, for the metrics.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Counters {
+    pub(crate) commands: u64,
+    pub(crate) panicked: u64,
+    pub(crate) repeated: u64,
+    pub(crate) reads: u64,
+    pub(crate) snapshots: u64,
+    /// How many request ids are kept now.
+    pub(crate) ids: u64,
 }
 
 /// What this program has asked for.
-pub(crate) struct Requests<S: State> {
+pub(crate) struct Requests<S: Replicated> {
     /// Which run of which program this is.
     pub(crate) incarnation: u64,
+    /// The version as which commands are proposed.
+    version: u16,
+    /// Commands that can still be cancelled, and those that came after them.
+    held: Strings<Proposal<S::Answer>>,
     parts: Strings<Part<S>>,
     /// How many of `parts`, from the front, the replica has.
     submitted: usize,
@@ -61,13 +90,16 @@ pub(crate) struct Requests<S: State> {
     pub(crate) doubts: Doubts,
     /// The format that all members can read.
     pub(crate) format: Format,
+    pub(crate) counters: Counters,
 }
 
-impl<S: State> Requests<S> {
-    pub(crate) fn new(incarnation: u64) -> Requests<S> {
+impl<S: Replicated> Requests<S> {
+    pub(crate) fn new(incarnation: u64, version: u16) -> Requests<S> {
         let (parts, questions, unasked) = (Strings::default(), BTreeMap::new(), VecDeque::new());
         Requests {
             incarnation,
+            version,
+            held: Strings::default(),
             parts,
             submitted: 0,
             last_submitted: 0,
@@ -78,17 +110,18 @@ impl<S: State> Requests<S> {
             answers: 0,
             doubts: Doubts::default(),
             format: Format::MessagePack,
+            counters: Counters::default(),
         }
     }
 
     /// The memory that the open requests take.
     #[inline]
     pub(crate) fn size(&self) -> usize {
-        self.parts.total_length() + REQUEST_BYTES * (self.parts.len() + self.questions.len())
+        self.held.total_length() + self.parts.total_length() + REQUEST_BYTES * (self.held.len() + self.parts.len() + self.questions.len())
     }
 
     #[inline]
-    fn put_record(&mut self, kind: RecordKind, version: u16, bytes: &[u8], answer: Option<Sender<S::Answer>>) {
+    fn put_record(&mut self, kind: RecordKind, version: u16, bytes: &[u8], answer: Option<Reply<S::Answer>>) {
         let record = Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
         self.parts.push(Part { number: self.next_part, answer }, |out| record.write(out));
         self.next_part += 1;
@@ -105,10 +138,37 @@ impl<S: State> Requests<S> {
         if self.doubts.is_empty() { Answering::Now } else { Answering::Later }
     }
 
-    pub(crate) fn put_command(&mut self, version: u16, command: &[u8], answer: Sender<S::Answer>) {
-        let mut answer = Some(answer);
-        for (kind, bytes) in parts(command) {
-            self.put_record(kind, version, bytes, answer.take_if(|_| kind == RecordKind::Last));
+    #[inline]
+    pub(crate) fn put_command(&mut self, command: &[u8], proposal: Proposal<S::Answer>) {
+        if proposal.reply.claim().is_some() || self.held.len() > 0 {
+            self.held.push(proposal, |out| out.extend_from_slice(command));
+        } else {
+            self.put_parts(command, proposal);
+        }
+    }
+
+    #[inline]
+    fn put_parts(&mut self, command: &[u8], Proposal { kind: last, reply }: Proposal<S::Answer>) {
+        let mut reply = Some(reply);
+        for (kind, bytes) in parts(command, last) {
+            self.put_record(kind, self.version, bytes, reply.take_if(|_| kind == last));
+        }
+    }
+
+    /// Drops the cancelled commands at the front. If the replica has all earlier commands, it numbers the next one; a cancellable one only
+    /// if the replica `is_ready`.
+    #[inline]
+    pub(crate) fn release(&mut self, is_ready: bool) {
+        while let Some((command, Proposal { reply, .. })) = self.held.get(0) {
+            let claim = reply.claim();
+            let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
+            if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready) {
+                return;
+            }
+            let command = claim.is_none_or(|claim| claim.take(Claimant::Log)).then(|| command.to_vec());
+            if let (Some(proposal), Some(command)) = (self.held.pop_front_if(|_| true), command) {
+                self.put_parts(&command, proposal);
+            }
         }
     }
 
@@ -157,7 +217,7 @@ impl<S: State> Requests<S> {
     }
 
     /// A part was executed; with the last one of a command comes its answer.
-    pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<S::Answer, Error>>) {
+    pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<S::Answer, RequestError>>) {
         self.forget_before(number);
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
@@ -182,14 +242,16 @@ impl<S: State> Requests<S> {
         while let Some(part) = self.parts.pop_front_if(|part| part.number < number) {
             self.submitted = self.submitted.saturating_sub(1);
             if let Some(sender) = part.answer {
-                let _ = sender.send(Err(Error::Unknown));
+                sender.fail(Error::Unknown);
             }
         }
     }
 
     /// Answers a question from the state.
-    pub(crate) fn answer(&mut self, number: u64, state: &S) {
-        if let Some(delivery) = self.questions.remove(&number).and_then(|question| question(Ok(state), self.answering())) {
+    pub(crate) fn answer(&mut self, number: u64, view: View<'_, S>) {
+        let Some(question) = self.questions.remove(&number) else { return };
+        self.counters.reads += 1;
+        if let Some(delivery) = question(Ok(view), self.answering()) {
             self.doubts.hold(delivery);
         }
     }
@@ -198,9 +260,10 @@ impl<S: State> Requests<S> {
     pub(crate) fn end(&mut self, why: &Error) {
         while let Some(part) = self.parts.pop_front_if(|_| true) {
             if let Some(sender) = part.answer {
-                let _ = sender.send(Err(if part.number <= self.last_submitted { Error::Unknown } else { why.clone() }));
+                sender.fail(if part.number <= self.last_submitted { Error::Unknown } else { why.clone() });
             }
         }
+        self.held.drain(|_, proposal| proposal.reply.fail(why.clone()));
         std::mem::take(&mut self.questions).into_values().for_each(|question| _ = question(Err(why.clone()), Answering::Now));
         self.doubts = Doubts::default();
     }
@@ -209,7 +272,7 @@ impl<S: State> Requests<S> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Entry, Pending};
+    use crate::{Entry, Pending, Request, State};
 
     impl State for () {
         type Command = ();
@@ -219,15 +282,34 @@ mod tests {
 
     #[test]
     fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
-        let mut requests = Requests::<()>::new(1);
+        let mut requests = Requests::<()>::new(1, 1);
         let answers = [(); 2].map(|()| {
             let (sender, pending) = Pending::new();
-            requests.put_command(1, &[], sender);
+            requests.put_command(&[], Proposal { kind: RecordKind::Last, reply: Reply::Plain(sender) });
             pending
         });
         requests.submit();
         requests.submit_again();
         requests.end(&Error::Closed);
         assert_eq!(answers.map(Pending::wait), [Err(Error::Unknown), Err(Error::Closed)]);
+    }
+
+    #[test]
+    fn a_cancelled_command_is_not_submitted() {
+        let mut requests = Requests::<()>::new(1, 1);
+        let [first, second, third] = [1, 2, 3].map(|command| {
+            let (reply, request) = Request::new();
+            requests.put_command(&[command], Proposal { kind: RecordKind::Last, reply });
+            request
+        });
+        let mut submit = |is_ready| {
+            requests.release(is_ready);
+            requests.submit().and_then(|record| record.last().copied())
+        };
+        assert_eq!(submit(false), None);
+        assert_eq!(first.cancel(), Err(RequestError::Cancelled));
+        assert_eq!(submit(true), Some(2));
+        assert_eq!([second.cancel(), third.cancel()], [Err(RequestError::Unknown), Err(RequestError::Cancelled)]);
+        assert_eq!(submit(true), None);
     }
 }

@@ -2,14 +2,12 @@
 //!
 //! It is `HOL`, the number of its [format](crate::encoding) as a digit, and a [`Snapshot`] in that format.
 
-use super::fault::StateFault;
-use super::message;
-use super::panics::Panics;
+use super::fault::{StateFault, message};
+use super::head::Head;
 use crate::encoding::{Format, fingerprint, read_value, write_value};
 use crate::environment::thread;
 use crate::{SnapshotReader, State, TakePiece};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -156,29 +154,4 @@ impl Read for Arrived {
         self.consume(count);
         Ok(count)
     }
-}
-
-/// What is replicated besides the state of the program. Format 2 stores the names of these fields, and format 1 their order.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Head {
-    pub(crate) time: u64,
-    /// How many commands have panicked.
-    pub(crate) panicked: u64,
-    pub(crate) proposers: BTreeMap<u64, Proposer>,
-    /// When proposers were last looked through.
-    pub(super) looked: u64,
-    /// Always empty in format 1.
-    #[serde(default, skip_serializing_if = "Panics::is_empty")]
-    pub(crate) panics: Panics,
-}
-
-/// What is known of the commands of one run of a program.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Proposer {
-    /// The number of the last part that was executed.
-    pub(crate) last: u64,
-    /// When that was.
-    pub(super) time: u64,
-    /// The parts of a command whose last one is still to come.
-    pub(super) parts: Vec<u8>,
 }

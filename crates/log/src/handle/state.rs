@@ -1,7 +1,9 @@
 //! The trait of a replicated state.
 
+use crate::encoding::{Format, decode_command, encode_command};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::fmt;
 use std::time::Duration;
 
 /// What is replicated. All replicas execute the same commands in the same order, so [`apply`](State::apply) must depend on nothing but its
@@ -22,6 +24,10 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// stored field that this program does not know stops the replica.
     const RETIRED_FIELDS: &'static [&'static str] = &[];
 
+    /// Whether the log keeps the answers of commands with a request id. [`Log::submit_once`](crate::Log::submit_once) needs
+    /// [`Answers::KEPT`], in the programs of all replicas.
+    const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
+
     /// Executes a command.
     fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
 }
@@ -33,4 +39,40 @@ pub struct Entry {
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,
+}
+
+/// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how long.
+#[non_exhaustive]
+pub struct Answers<A>(pub(crate) Option<Keeping<A>>);
+
+pub(crate) struct Keeping<A> {
+    pub(crate) lifetime: Duration,
+    /// `None` if the answer would not be read back unchanged.
+    pub(crate) encode: fn(&A) -> Option<Vec<u8>>,
+    pub(crate) decode: fn(&[u8]) -> Option<A>,
+}
+
+impl<A> Answers<A> {
+    /// Commands cannot have request ids.
+    pub const NOT_KEPT: Answers<A> = Answers(None);
+}
+
+impl<A: Serialize + DeserializeOwned> Answers<A> {
+    /// The requests of a client are kept for ten minutes after its last new one, by the clock of the log.
+    pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
+
+    /// Like [`KEPT`](Answers::KEPT), for this time. A later retry is executed as a new command.
+    pub const fn kept_for(lifetime: Duration) -> Answers<A> {
+        let encode = |answer: &A| {
+            let mut bytes = vec![];
+            encode_command(Format::Cbor, answer, &mut bytes).ok().map(|()| bytes)
+        };
+        Answers(Some(Keeping { lifetime, encode, decode: |bytes| decode_command(bytes, &[], &mut |_| ()).ok() }))
+    }
+}
+
+impl<A> fmt::Debug for Answers<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Answers").field(&self.0.as_ref().map(|keeping| keeping.lifetime)).finish()
+    }
 }

@@ -1,7 +1,8 @@
 //! The status of a replica.
 
 use super::pending::{Pending, Sender};
-use crate::{Error, Health, Progress};
+use super::requests::Counters;
+use crate::{Error, Figures, Health, Metrics, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -33,6 +34,14 @@ impl Status {
     }
 }
 
+/// What the metrics have besides the status.
+#[derive(Debug, Default)]
+pub(crate) struct Measured {
+    pub(crate) figures: Figures,
+    pub(crate) counters: Counters,
+    pub(crate) queued_bytes: u64,
+}
+
 /// The last status, and the watchers that wait for the next.
 #[derive(Debug, Default)]
 pub(crate) struct Board(Mutex<Posted>);
@@ -40,6 +49,8 @@ pub(crate) struct Board(Mutex<Posted>);
 #[derive(Debug, Default)]
 struct Posted {
     status: Status,
+    measured: Measured,
+    leader_changes: u64,
     /// How often it has changed.
     changes: u64,
     waiting: Vec<Sender<(u64, Status)>>,
@@ -55,8 +66,25 @@ impl Board {
         self.posted().status.clone()
     }
 
-    pub(crate) fn post(&self, status: Status) {
+    pub(crate) fn metrics(&self) -> Metrics {
+        let Posted { status, measured: Measured { figures, counters, queued_bytes }, leader_changes, .. } = &*self.posted();
+        let figures = Figures { takes_part: status.takes_part, leads: status.leads, open: status.open, ..*figures };
+        Metrics::new(&figures, &status.health).with([
+            ("leader_changes_total", *leader_changes, "How often this replica has seen another leader."),
+            ("commands_applied_total", counters.commands, "Commands of all replicas that this one has executed since its start."),
+            ("commands_panicked_total", counters.panicked, "Those of them that have panicked."),
+            ("commands_repeated_total", counters.repeated, "Retries that got the first answer to their request id."),
+            ("reads_total", counters.reads, "Reads that this replica has answered."),
+            ("snapshots_installed_total", counters.snapshots, "Snapshots that this replica has read, from its disk or another replica."),
+            ("request_ids", counters.ids, "Request ids that the log keeps."),
+            ("queued_bytes", *queued_bytes, "Memory of this replica's requests that have no answer yet."),
+        ])
+    }
+
+    pub(crate) fn post(&self, status: Status, measured: Measured) {
         let mut posted = self.posted();
+        posted.measured = measured;
+        posted.leader_changes += u64::from(posted.status.leader.is_some() && posted.status.leader != status.leader);
         let is_new = !posted.status.is_as(&status);
         posted.status = status;
         if is_new {

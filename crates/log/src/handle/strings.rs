@@ -52,6 +52,11 @@ impl<T> Strings<T> {
         self.entries.get(k).map(|(range, value)| (self.string(range), value))
     }
 
+    /// How many values at the front satisfy `is_before`, which holds for a prefix.
+    pub(crate) fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
+        self.entries.partition_point(|(_, value)| is_before(value))
+    }
+
     #[inline]
     pub(crate) fn pop_front_if(&mut self, is_wanted: impl FnOnce(&T) -> bool) -> Option<T> {
         let (range, value) = self.entries.pop_front_if(|(_, value)| is_wanted(value))?;

@@ -46,10 +46,10 @@ impl Directory {
 
     /// Like `Log::open`, with small journals.
     fn open<S: State>(&self, state: S) -> Result<Log<S>, Error> {
-        let ((launcher, opening), config) = (Launcher::new(), self.0.clone());
+        let ((launcher, opening), config) = (Launcher::new(self.0.clone().into()), self.0.clone());
         let env = Environment { size_divisor: 64, ..Environment::os() };
         let admission = Admission::new(&env, &config, &Start::Member, None).expect("the configuration is valid");
-        std::thread::spawn(move || Scheduler::block_on(async |on| _ = launcher.run(&on, &admission, &config, state).await));
+        std::thread::spawn(move || Scheduler::block_on(async |on| _ = launcher.run(&on, &admission, state).await));
         opening.wait()
     }
 

@@ -79,8 +79,14 @@ impl Reading {
         matches!(entry, SlotEntry::Decided(_)) || self.known.iter().any(|slots| slots.contains(&slot))
     }
 
-    /// Takes the decisions of consecutive slots from this one on.
+    /// How many slots the replica had applied at its last write.
+    pub(crate) fn applied(&self) -> u64 {
+        self.known.iter().map(|slots| slots.end).max().unwrap_or(0)
+    }
+
+    /// Takes the decisions of consecutive slots from this one on. The earlier slots are applied, and their entries are dropped.
     pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
+        self.entries = self.entries.split_off(&from);
         let take = |slot| {
             self.entries.get(&slot).filter(|entry| self.is_decided(slot, entry))?;
             self.entries.remove(&slot).map(|entry| (slot, entry.batch().clone()))

@@ -97,7 +97,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The same, appended.
     pub(crate) fn frozen(&self) -> Frozen {
-        let (head, machine) = (self.head(), self.machine.freeze());
+        let (head, machine) = (self.snapshot_head(), self.machine.freeze());
         Box::new(move |out| {
             out.extend_from_slice(&head);
             machine(out);
@@ -106,7 +106,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The same in pieces.
     pub(crate) fn writer(&self) -> SnapshotWriter {
-        let (head, machine) = (self.head(), self.machine.snapshot_writer());
+        let (head, machine) = (self.snapshot_head(), self.machine.snapshot_writer());
         Arc::new(move |take| take(&head) && machine(take))
     }
 
@@ -149,7 +149,7 @@ impl<S: StateMachine> Replica<S> {
         self.take_state(head, |machine, rest| rest.is_empty() && machine.adopt(reader) && is_readable)
     }
 
-    fn take_state(&mut self, snapshot: &[u8], restore: impl FnOnce(&mut S, &[u8]) -> bool) -> Option<Vec<u32>> {
+    pub(super) fn take_state(&mut self, snapshot: &[u8], restore: impl FnOnce(&mut S, &[u8]) -> bool) -> Option<Vec<u32>> {
         let Some((Head { applied, time, terms, sessions, members, charter, history, removed }, state)) = Head::read(snapshot) else {
             self.fail_machine(MachineStep::ReadSnapshot);
             return None;
@@ -161,6 +161,7 @@ impl<S: StateMachine> Replica<S> {
         if !sessions.include(&self.sessions) && !injected(Bug::ConflictIgnored) {
             self.fail(ReplicaError::Conflict { slot: self.applied });
         }
+        self.machine.enter_slot(applied);
         if !self.has_failed() && !restore(&mut self.machine, state) && !injected(Bug::RestoreUnchecked) {
             self.fail_machine(MachineStep::ReadSnapshot);
         }

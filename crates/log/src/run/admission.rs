@@ -15,6 +15,7 @@ use crate::directory::Directory;
 use crate::environment::Environment;
 use crate::error::ReplicaError;
 use crate::progress::Heartbeat;
+use crate::settings::Settings;
 use crate::standing::Ticket;
 use crate::{Config, Disk, Event, Location, Members, Replica, StateMachine};
 use heardof_core::Pid;
@@ -110,7 +111,7 @@ impl Admission {
     pub(super) fn open<S: StateMachine>(&self, config: &Config, machine: S) -> Result<(Replica<S>, Option<Disk>, Members), ReplicaError> {
         let (mut disk, mut replica) = match &config.storage {
             Some(directory) => self.restore(directory, machine).map(|(disk, replica)| (Some(disk), replica))?,
-            None => (None, Replica::restarted(Pid::new(0), 1, self.env.system.random(), machine)),
+            None => (None, self.replica_without_directory(machine)?),
         };
         if disk.as_ref().is_some_and(Disk::is_new) {
             replica.begin_life();
@@ -141,6 +142,15 @@ impl Admission {
             disk.begin(&mut replica)?;
         }
         Ok((replica, disk, members))
+    }
+
+    fn replica_without_directory<S: StateMachine>(&self, machine: S) -> Result<Replica<S>, ReplicaError> {
+        let mut replica = Replica::restarted(Pid::new(0), 1, self.env.system.random(), machine);
+        if replica.has_own_storage() && !matches!(self.start, Start::Learner(_)) {
+            return Err(ReplicaError::Config("a member with its state on disk needs a storage folder for the log".into()));
+        }
+        replica.resume_storage();
+        replica.take_failure().map_or(Ok(replica), Err)
     }
 
     fn members_of_member<S: StateMachine>(&self, replica: &Replica<S>) -> Result<Members, ReplicaError> {
@@ -185,14 +195,14 @@ impl Admission {
         Ok(reported.clone())
     }
 
-    pub(super) fn directory(&self, config: &Config) -> Result<Directory, ReplicaError> {
+    pub(super) fn directory(&self, config: &Settings) -> Result<Directory, ReplicaError> {
         let mut directory = Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
         let reported =
             self.contact.iter().flatten().flat_map(|contact| &contact.heartbeat.replicas).filter_map(|replica| replica.location.as_ref());
         reported.chain([&self.own]).for_each(|location| _ = directory.learn(location));
         // A replica starts on a full disk, too.
         if let Err(error) = directory.store() {
-            (config.on_event)(&Event::warn("address").with("why", error));
+            config.events.emit(&Event::warn("address").with("why", error));
         }
         Ok(directory)
     }

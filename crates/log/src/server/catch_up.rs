@@ -155,7 +155,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Another replica, which was asked for the log, has a snapshot as of this slot.
     pub(super) fn offered(&mut self, from: ClientId, slot: u64, id: &[u8]) -> Option<()> {
-        let (on_event, now) = (self.events.on_event, self.now);
+        let (events, now) = (self.events.sink.clone(), self.now);
         let Some((fetch, source)) = self.fetch_from(from, slot) else { return Some(()) };
         if id.is_empty() {
             fetch.ask_at = Some(now + WRITTEN);
@@ -166,7 +166,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Coming::Parts(incoming) if incoming.id() == id => incoming.ask_again(),
             other => {
                 *other = Coming::Parts(Incoming::new(id));
-                on_event(&Event::info("takes_snapshot").with("slot", slot).with("bytes", id.length).with("from", source));
+                events.emit(&Event::info("takes_snapshot").with("slot", slot).with("bytes", id.length).with("from", source));
             }
         }
         Some(())
@@ -176,13 +176,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn offered_stream(&mut self, from: ClientId, slot: u64, body: &[u8]) -> Option<()> {
         let (id, head) = body.split_first_chunk()?;
         let (id, head) = (u64::from_le_bytes(*id), u64::from_le_bytes(head.try_into().ok()?));
-        let (on_event, env, reader) = (self.events.on_event, self.env.clone(), self.replica.machine().snapshot_reader());
+        let (events, env, reader) = (self.events.sink.clone(), self.env.clone(), self.replica.machine().snapshot_reader());
         let Some((fetch, source)) = self.fetch_from(from, slot) else { return Some(()) };
         match &mut fetch.coming {
             Coming::Stream(receiver) if (receiver.id, receiver.slot) == (id, slot) => receiver.ask_again(),
             other => {
                 *other = Coming::Stream(StateReceiver::new(&env, slot, id, head, reader));
-                on_event(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
+                events.emit(&Event::info("takes_snapshot").with("slot", slot).with("from", source));
             }
         }
         Some(())

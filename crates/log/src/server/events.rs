@@ -1,25 +1,25 @@
 //! Events for the operator: what has changed since the last turn.
 
 use super::{Protocol, Server};
-use crate::events::Event;
+use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
 /// Where events go, and what was reported last.
 pub(super) struct Events {
-    pub(super) on_event: fn(&Event),
+    pub(super) sink: EventSink,
     leader: Option<Pid>,
     takes_part: bool,
     full_disk: u64,
 }
 
 impl Events {
-    pub(super) fn new(on_event: fn(&Event)) -> Events {
-        Events { on_event, leader: None, takes_part: false, full_disk: 0 }
+    pub(super) fn new(sink: EventSink) -> Events {
+        Events { sink, leader: None, takes_part: false, full_disk: 0 }
     }
 
     pub(super) fn emit(&self, event: &Event) {
-        (self.on_event)(event);
+        self.sink.emit(event);
     }
 }
 

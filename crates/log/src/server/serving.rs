@@ -14,7 +14,7 @@ use crate::error::MachineStep;
 use crate::frozen::Shared;
 use crate::machine::StateMachine;
 use crate::network::Network;
-use crate::replica::{RETAINED, WINDOW};
+use crate::replica::{CommitTimer, WINDOW};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -37,9 +37,17 @@ pub(super) struct Outgoing {
     pub(super) used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
     pub(super) learners: BTreeMap<ClientId, u64>,
+    /// How many bytes of the log are kept at least.
+    retained: u64,
+    /// For the own storage of a learner, which has no journal that would commit it.
+    pub(super) commit_timer: CommitTimer,
 }
 
 impl Outgoing {
+    pub(super) fn new(retained: usize) -> Outgoing {
+        Outgoing { retained: retained as u64, ..Outgoing::default() }
+    }
+
     pub(super) fn is_gone(&mut self, client: ClientId) {
         self.streams.is_gone(client);
         self.learners.remove(&client);
@@ -145,6 +153,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.replica.fail_machine(MachineStep::WriteSnapshot);
         }
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
-        self.replica.retain_for(self.env.scaled(RETAINED as u64), state_bytes, self.outgoing.is_there());
+        // A state on disk may be far larger than the memory.
+        let state_bytes = if self.replica.has_own_storage() { 0 } else { state_bytes };
+        self.replica.retain_for(self.env.scaled(self.outgoing.retained), state_bytes, self.outgoing.is_there());
     }
 }

@@ -3,6 +3,7 @@
 use super::{Protocol, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::settings::StopCondition;
 use heardof_core::Pid;
 
 /// How many time-outs a replica that is to end has for what its clients wait for.
@@ -10,7 +11,7 @@ const LAST: u32 = 10;
 
 /// Whether the replica is to end.
 pub(super) struct Shutdown {
-    is_requested: fn() -> bool,
+    is_requested: StopCondition,
     stage: Stage,
 }
 
@@ -31,7 +32,7 @@ struct Draining {
 }
 
 impl Shutdown {
-    pub(super) fn new(is_requested: fn() -> bool) -> Shutdown {
+    pub(super) fn new(is_requested: StopCondition) -> Shutdown {
         Shutdown { is_requested, stage: Stage::Running }
     }
 

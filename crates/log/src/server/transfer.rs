@@ -72,7 +72,7 @@ pub(crate) struct StateSource {
 
 impl StateSource {
     pub(crate) fn new<S: StateMachine>(replica: &Replica<S>, id: u64) -> StateSource {
-        StateSource { slot: replica.applied(), id, head: replica.head().len() as u64, state: replica.writer() }
+        StateSource { slot: replica.snapshot_slot(), id, head: replica.snapshot_head().len() as u64, state: replica.writer() }
     }
 
     /// What a replica is told that asks for the log and needs this state.

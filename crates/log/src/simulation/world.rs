@@ -204,10 +204,11 @@ impl World {
         let (network, oracle) = (self.network.clone(), self.oracle.clone());
         let driver = Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let (replica, access): (Replica, _) = if self.shape.is_typed {
-            let (launcher, opening) = Launcher::new();
-            let run = async move { launcher.run(&driver, &admission, &config, Ledger::default()).await };
+            let (launcher, opening) = Launcher::new(config.into());
+            let run = async move { launcher.run(&driver, &admission, Ledger::default()).await };
             (Box::pin(async move { run.await.unwrap_or_else(|panic| panic!("{panic}")) }), Access::Opening(opening))
         } else {
+            let config = config.into();
             (Box::pin(async move { replicate(&driver, &admission, &config, Ledger::default(), Bare).await.map(drop) }), Access::Connections)
         };
         machine.wakes_at.set(now);

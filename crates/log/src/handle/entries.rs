@@ -1,0 +1,155 @@
+//! The last applied commands, which subscribers read in their own threads.
+
+use super::command::HEAD;
+use super::error::{Error, SubscriptionError};
+use super::panics::CommandId;
+use super::pending::{Pending, Sender};
+use super::state::Entry;
+use super::strings::Strings;
+use crate::environment::lock;
+use std::sync::Mutex;
+
+/// An index is `slot │ position in the slot`, and the position has this many bits. Positions count from 1.
+const POSITION_BITS: u32 = 12;
+const _: () = assert!(crate::replica::MOST / HEAD < 1 << POSITION_BITS);
+/// The memory that an entry takes besides its command.
+const ENTRY_BYTES: usize = 80;
+
+/// Greater than the indices of earlier slots, and less than those of this one.
+pub(crate) fn first_index(slot: u64) -> u64 {
+    slot.saturating_mul(1 << POSITION_BITS)
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Label {
+    pub(crate) index: u64,
+    pub(crate) entry: Entry,
+    pub(crate) id: CommandId,
+}
+
+/// What a subscriber finds after its position.
+pub(crate) enum Next {
+    Entry(Label, Vec<u8>),
+    /// Completes when there may be one.
+    Later(Pending<()>),
+}
+
+pub(crate) struct Entries {
+    /// In bytes; 0: none are kept.
+    capacity: usize,
+    buffer: Mutex<Buffer>,
+}
+
+#[derive(Default)]
+struct Buffer {
+    entries: Strings<Label>,
+    /// It has all entries after this index.
+    floor: u64,
+    /// Later entries wait for the verdict on a command that has panicked.
+    released: u64,
+    /// No subscriber has taken a later entry.
+    delivered: u64,
+    waiting: Vec<Sender<()>>,
+    ended: Option<Error>,
+}
+
+impl Buffer {
+    fn wake(&mut self) {
+        self.waiting.drain(..).for_each(|waiting| _ = waiting.send(Ok(())));
+    }
+
+    fn index_of(&self, id: CommandId) -> Option<u64> {
+        (0..self.entries.len()).rev().filter_map(|k| self.entries.get(k)).find(|(_, label)| label.id == id).map(|(_, label)| label.index)
+    }
+}
+
+impl Entries {
+    pub(crate) fn new(capacity: usize) -> Entries {
+        Entries { capacity, buffer: Mutex::default() }
+    }
+
+    #[inline]
+    pub(crate) fn are_kept(&self) -> bool {
+        self.capacity > 0
+    }
+
+    /// Appends an entry. The newest one is kept even if it exceeds the capacity.
+    pub(crate) fn push(&self, label: Label, command: &[u8]) {
+        let mut buffer = lock(&self.buffer);
+        while buffer.entries.total_length() + command.len() + ENTRY_BYTES * (buffer.entries.len() + 1) > self.capacity
+            && let Some(oldest) = buffer.entries.pop_front_if(|_| true)
+        {
+            buffer.floor = oldest.index;
+        }
+        buffer.entries.push(label, |out| out.extend_from_slice(command));
+    }
+
+    /// Lets subscribers take the entries up to this index.
+    pub(crate) fn release(&self, index: u64) {
+        let mut buffer = lock(&self.buffer);
+        buffer.released = buffer.released.max(index);
+        buffer.wake();
+    }
+
+    /// The replica has installed a state that has the commands up to this index.
+    pub(crate) fn skip_to(&self, index: u64) {
+        let mut buffer = lock(&self.buffer);
+        buffer.entries.clear();
+        (buffer.floor, buffer.released) = (index, index);
+        buffer.wake();
+    }
+
+    /// Whether a subscriber may have seen this command.
+    pub(crate) fn is_delivered(&self, id: CommandId) -> bool {
+        let buffer = lock(&self.buffer);
+        buffer.delivered > 0 && buffer.index_of(id).is_none_or(|index| index <= buffer.delivered)
+    }
+
+    /// Removes a command that is undone. False if a subscriber may have seen it.
+    pub(crate) fn withdraw(&self, id: CommandId) -> bool {
+        let mut buffer = lock(&self.buffer);
+        match buffer.index_of(id) {
+            Some(index) if index > buffer.delivered => {
+                let mut kept = Strings::default();
+                buffer.entries.drain(|command, label| {
+                    if label.index != index {
+                        kept.push(label, |out| out.extend_from_slice(command));
+                    }
+                });
+                buffer.entries = kept;
+                true
+            }
+            _ => buffer.delivered == 0,
+        }
+    }
+
+    pub(crate) fn end(&self, why: &Error) {
+        let mut buffer = lock(&self.buffer);
+        buffer.ended.get_or_insert_with(|| why.clone());
+        buffer.wake();
+    }
+
+    /// The first entry after this index.
+    pub(crate) fn after(&self, index: u64) -> Result<Next, SubscriptionError> {
+        if !self.are_kept() {
+            return Err(SubscriptionError::NotKept);
+        }
+        let mut buffer = lock(&self.buffer);
+        if index < buffer.floor {
+            return Err(SubscriptionError::Lagged { missed_until: buffer.floor });
+        }
+        let next = buffer.entries.get(buffer.entries.partition_point(|label| label.index <= index));
+        if let Some((command, &label)) = next.filter(|(_, label)| label.index <= buffer.released) {
+            let command = command.to_vec();
+            buffer.delivered = buffer.delivered.max(label.index);
+            return Ok(Next::Entry(label, command));
+        }
+        if let Some(why) = &buffer.ended {
+            return Err(SubscriptionError::Ended(why.clone()));
+        }
+        let (sender, pending) = Pending::new();
+        buffer.waiting.retain(|waiting| !waiting.is_closed());
+        buffer.waiting.push(sender);
+        Ok(Next::Later(pending))
+    }
+}

@@ -1,0 +1,91 @@
+//! What the machine needs of a state, in memory or on disk.
+
+use super::fault::{FaultCell, StateFault};
+use super::head::Head;
+use super::panics::CommandId;
+use super::state::{Answers, Entry};
+use crate::encoding::Format;
+use crate::environment::Environment;
+use crate::machine::Committed;
+use crate::{FrozenDigest, SnapshotReader, SnapshotWriter};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::any::Any;
+
+/// What a [`Log`](crate::Log) replicates: any [`State`](crate::State), or a [`DiskState`](crate::DiskState) in
+/// [`OnDisk`](crate::OnDisk). It cannot be implemented otherwise.
+#[expect(private_bounds, reason = "the private supertrait seals this one")]
+pub trait Replicated: Executable + Send + 'static {
+    /// What changes the state.
+    type Command: Serialize + DeserializeOwned;
+    /// What a command returns.
+    type Answer: Send + 'static;
+}
+
+pub(crate) trait Executable: Sized {
+    type Executor: Executor<State = Self>;
+}
+
+pub(crate) type Answer<E> = <<E as Executor>::State as Replicated>::Answer;
+
+/// Why a command has no answer.
+pub(crate) enum Failure {
+    /// The state is as before.
+    Panicked(String),
+    Fault(StateFault),
+}
+
+/// A command that is executed.
+pub(crate) struct Execution {
+    pub(crate) id: CommandId,
+    pub(crate) entry: Entry,
+    /// How many answers this replica had given before.
+    pub(crate) answers: u64,
+}
+
+/// Owns a state and executes commands on it.
+pub(crate) trait Executor: Sized + 'static {
+    type State: Replicated;
+    const VERSION: u16;
+    const RETIRED_FIELDS: &'static [&'static str];
+    const ANSWERS: Answers<Answer<Self>>;
+
+    fn new(state: Self::State, env: &Environment) -> Self;
+    /// The head that belongs to the state at the start.
+    fn load(&mut self) -> Result<Head, StateFault> {
+        Ok(Head::default())
+    }
+    fn state(&self) -> &Self::State;
+    /// Executes an encoded command. `dropped` gets the names of empty fields that this program does not know.
+    fn apply(&mut self, command: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<Answer<Self>, Failure>;
+    /// Whether a command can be undone without changing any of the `answers` so far.
+    fn can_revoke(&self, _id: CommandId, _answers: u64) -> bool {
+        false
+    }
+    /// Undoes such a command.
+    fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
+        Err(StateFault::ExecutedHere(id))
+    }
+    fn digest(&self) -> Option<FrozenDigest> {
+        None
+    }
+    fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter;
+    fn reader(&self) -> Box<dyn SnapshotReader>;
+    /// Takes the state that such a reader has read, in which the slots before `slot` are applied.
+    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault>;
+
+    /// `None` for a state in memory, for which the next two are never called.
+    fn committed(&self) -> Option<&Committed> {
+        None
+    }
+    fn commit(&mut self, _head: &mut Head, _committed: Committed) -> Result<(), StateFault> {
+        Ok(())
+    }
+    fn sync(&mut self) -> Result<(), StateFault> {
+        Ok(())
+    }
+}
+
+pub(crate) fn check_version<E: Executor>(found: u16) -> Result<(), StateFault> {
+    if found > E::VERSION { Err(StateFault::Version { found, known: E::VERSION }) } else { Ok(()) }
+}

@@ -1,0 +1,138 @@
+//! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and executes the other commands since.
+
+use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
+use super::fault::{FaultCell, StateFault, message};
+use super::head::Head;
+use super::panics::CommandId;
+use super::snapshot::{Reading, Snapshot};
+use super::state::{Answers, Entry, State};
+use super::strings::Strings;
+use crate::encoding::{Format, decode_command};
+use crate::environment::Environment;
+use crate::{FrozenDigest, SnapshotReader, SnapshotWriter};
+use std::any::Any;
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+/// After so many commands a new copy is taken, if that is cheap.
+const COMMANDS: usize = 1024;
+/// After so many bytes of commands in any case.
+const BYTES: usize = 32 << 20;
+/// Copies take at most one part in so many of the time.
+const SHARE: u64 = 100;
+
+impl<S: State> Replicated for S {
+    type Command = S::Command;
+    type Answer = S::Answer;
+}
+
+impl<S: State> Executable for S {
+    type Executor = Undo<S>;
+}
+
+/// A state with the way back to where it was.
+pub(crate) struct Undo<S> {
+    state: S,
+    copy: S,
+    /// What was executed since the copy was taken, and which of those commands were revoked.
+    since: Strings<Execution>,
+    revoked: BTreeSet<CommandId>,
+    /// When the copy was taken, and how long that took, in milliseconds.
+    copied: u64,
+    cost: u64,
+    env: Environment,
+}
+
+impl<S: State> Executor for Undo<S> {
+    type State = S;
+    const VERSION: u16 = S::VERSION;
+    const RETIRED_FIELDS: &'static [&'static str] = S::RETIRED_FIELDS;
+    const ANSWERS: Answers<S::Answer> = S::ANSWERS;
+
+    fn new(state: S, env: &Environment) -> Undo<S> {
+        let (copy, copied) = (state.clone(), env.system.unix_time());
+        Undo { state, copy, since: Strings::default(), revoked: BTreeSet::new(), copied, cost: 0, env: env.clone() }
+    }
+
+    fn state(&self) -> &S {
+        &self.state
+    }
+
+    #[inline]
+    fn apply(&mut self, command: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<S::Answer, Failure> {
+        match execute(&mut self.state, command, &execution.entry, dropped) {
+            Ok(answer) => {
+                self.since.push(execution, |out| out.extend_from_slice(command));
+                if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
+                    self.copy_if_due();
+                }
+                Ok(answer)
+            }
+            Err(Failure::Panicked(message)) => Err(self.rebuild().map_or_else(Failure::Fault, |()| Failure::Panicked(message))),
+            Err(fault) => Err(fault),
+        }
+    }
+
+    fn can_revoke(&self, id: CommandId, answers: u64) -> bool {
+        (0..).map_while(|k| self.since.get(k)).any(|(_, execution)| (execution.id, execution.answers) == (id, answers))
+    }
+
+    fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
+        self.revoked.insert(id);
+        self.rebuild().map_err(|_| StateFault::ExecutedHere(id))
+    }
+
+    fn digest(&self) -> Option<FrozenDigest> {
+        let state = self.state.clone();
+        Some(Box::new(move || super::digest::digest(&state)))
+    }
+
+    fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
+        let mut snapshot = Snapshot { version: S::VERSION, head: head.clone(), state: self.state.clone() };
+        snapshot.head.last_index.take_if(|_| format == Format::MessagePack);
+        Arc::new(move |take| snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true))
+    }
+
+    fn reader(&self) -> Box<dyn SnapshotReader> {
+        Box::new(Reading::<S>::default())
+    }
+
+    fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
+        let (snapshot, format) = reader.downcast::<Reading<S>>().map_err(|_| StateFault::UnknownSnapshotFormat)?.end()?;
+        check_version::<Self>(snapshot.version)?;
+        let old = std::mem::replace(self, Undo::new(snapshot.state, &self.env));
+        self.env.free(Some(old));
+        Ok((snapshot.head, format))
+    }
+}
+
+impl<S: State> Undo<S> {
+    #[cold]
+    fn rebuild(&mut self) -> Result<(), StateFault> {
+        self.state = self.copy.clone();
+        let executed = (0..).map_while(|k| self.since.get(k));
+        for (command, Execution { id, entry, .. }) in executed.filter(|(_, execution)| !self.revoked.contains(&execution.id)) {
+            execute(&mut self.state, command, entry, &mut |_| ()).map_err(|_| StateFault::PanicsHere(*id))?;
+        }
+        Ok(())
+    }
+
+    fn copy_if_due(&mut self) {
+        let now = self.env.system.unix_time();
+        if self.since.size() >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
+            self.copy = self.state.clone();
+            self.copied = self.env.system.unix_time();
+            self.cost = self.copied.saturating_sub(now);
+            self.since.clear();
+            self.revoked.clear();
+        }
+    }
+}
+
+#[inline]
+fn execute<S: State>(state: &mut S, command: &[u8], entry: &Entry, dropped: &mut impl FnMut(&str)) -> Result<S::Answer, Failure> {
+    let command = decode_command(command, S::RETIRED_FIELDS, dropped);
+    let command = command.map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
+    catch_unwind(AssertUnwindSafe(|| state.apply(command, entry))).map_err(|panic| Failure::Panicked(message(&*panic)))
+}

@@ -1,0 +1,213 @@
+//! Executes commands on a [`DiskState`]. Its storage takes the place of the log's snapshot.
+//!
+//! Each commit stores the head of the replica with the state, so a restart begins at the slot of the last commit. The snapshot file in the
+//! data directory has only a head and [`CHECKPOINT`]: it says that the storage is durable up to that slot.
+//!
+//! | record | value |
+//! |---|---|
+//! | `head 1` | a [`Position`] |
+//! | `client NAME` | the completed requests of that client |
+//!
+//! A snapshot for another replica is `HOD1 │ version 2 │ what the state writes`.
+
+use super::completed::Completed;
+use super::disk_state::{Commit, DiskState, OnDisk, StorageError};
+use super::entries::first_index;
+use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
+use super::fault::{FaultCell, StateFault, StorageStep, message};
+use super::head::Head;
+use super::state::Answers;
+use crate::encoding::{Format, decode_command, read_value, write_value};
+use crate::environment::{Environment, lock};
+use crate::machine::{CHECKPOINT, Committed};
+use crate::{SnapshotReader, SnapshotWriter, TakePiece};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+use std::any::Any;
+use std::io::{self, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex};
+
+const MAGIC: &[u8; 4] = b"HOD1";
+/// The length of the magic number and the version.
+const PREFIX: usize = 6;
+const HEAD: &str = "head 1";
+const CLIENT: &str = "client ";
+
+impl<D: DiskState> Replicated for OnDisk<D> {
+    type Command = D::Command;
+    type Answer = D::Answer;
+}
+
+impl<D: DiskState> Executable for OnDisk<D> {
+    type Executor = Stored<D>;
+}
+
+/// How far a stored state is.
+#[derive(Serialize, Deserialize)]
+struct Position {
+    version: u16,
+    /// All slots before this one are applied.
+    slot: u64,
+    /// The head of a snapshot of the replica.
+    replica: ByteBuf,
+    /// Without the completed requests.
+    machine: Head,
+}
+
+pub(crate) struct Stored<D> {
+    state: OnDisk<D>,
+    committed: Committed,
+}
+
+/// Calls the storage, whose errors and panics stop the replica.
+fn call<T>(step: StorageStep, work: impl FnOnce() -> Result<T, StorageError>) -> Result<T, StateFault> {
+    let result = catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| Err(format!("it has panicked: {}", message(&*panic)).into()));
+    result.map_err(|error| StateFault::Storage(step, error))
+}
+
+fn encode(value: &impl Serialize) -> Result<Vec<u8>, StateFault> {
+    let mut bytes = vec![];
+    write_value(Format::Cbor, value, &mut bytes).map(|()| bytes).map_err(StateFault::Unserializable)
+}
+
+fn decode<T: Serialize + DeserializeOwned>(key: &str, mut bytes: &[u8]) -> Result<T, StateFault> {
+    read_value(Format::Cbor, &mut bytes, &[]).ok().filter(|_| bytes.is_empty()).ok_or_else(|| StateFault::Record(key.into()))
+}
+
+impl<D: DiskState> Executor for Stored<D> {
+    type State = OnDisk<D>;
+    const VERSION: u16 = D::VERSION;
+    const RETIRED_FIELDS: &'static [&'static str] = D::RETIRED_FIELDS;
+    const ANSWERS: Answers<D::Answer> = D::ANSWERS;
+
+    fn new(state: OnDisk<D>, _: &Environment) -> Stored<D> {
+        Stored { state, committed: Committed::default() }
+    }
+
+    fn load(&mut self) -> Result<Head, StateFault> {
+        let (mut position, mut clients) = (None, std::collections::BTreeMap::new());
+        for (key, value) in call(StorageStep::Records, || self.state.records())? {
+            match key.strip_prefix(CLIENT) {
+                Some(client) => _ = clients.insert(client.into(), decode(&key, &value)?),
+                None if key == HEAD => position = Some(decode::<Position>(&key, &value)?),
+                None => return Err(StateFault::Record(key)),
+            }
+        }
+        self.committed = Committed::default();
+        let mut head = match position {
+            Some(Position { version, slot, replica, machine }) => {
+                check_version::<Self>(version)?;
+                self.committed = Committed { slot, head: replica.into_vec(), open_bytes: 0 };
+                machine
+            }
+            None if clients.is_empty() => Head::default(),
+            None => return Err(StateFault::Record(HEAD.into())),
+        };
+        head.completed = Completed::from(clients);
+        head.completed.track_changes();
+        Ok(head)
+    }
+
+    fn state(&self) -> &OnDisk<D> {
+        &self.state
+    }
+
+    fn apply(&mut self, bytes: &[u8], execution: Execution, dropped: &mut impl FnMut(&str)) -> Result<D::Answer, Failure> {
+        let Execution { entry, .. } = execution;
+        let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
+        let command = command.map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
+        self.committed.open_bytes += bytes.len();
+        call(StorageStep::Apply, || self.state.0.apply(command, &entry)).map_err(Failure::Fault)
+    }
+
+    fn writer(&self, _: &Head, _: Format, fault: FaultCell) -> SnapshotWriter {
+        let snapshot = call(StorageStep::Snapshot, || self.state.snapshot()).map_err(|error| fault.set(error)).ok().map(Mutex::new);
+        Arc::new(move |take| {
+            let Some(snapshot) = &snapshot else { return false };
+            let mut out = Pieces { is_wanted: take(MAGIC) && take(&D::VERSION.to_le_bytes()), take };
+            let written = call(StorageStep::Snapshot, || lock(snapshot)(&mut out));
+            out.is_wanted && written.map_err(|error| fault.set(error)).is_ok()
+        })
+    }
+
+    fn reader(&self) -> Box<dyn SnapshotReader> {
+        Box::new(Receiving::<D> { prefix: vec![], incoming: call(StorageStep::Receive, || self.state.receive()) })
+    }
+
+    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault> {
+        let Receiving { prefix, incoming } = *reader.downcast::<Receiving<D>>().map_err(|_| StateFault::UnknownSnapshotFormat)?;
+        if prefix == CHECKPOINT {
+            return Err(StateFault::StorageBehind { stored: self.committed.slot, needed: slot });
+        }
+        let version = prefix.strip_prefix(MAGIC).and_then(|version| version.try_into().ok()).ok_or(StateFault::UnknownSnapshotFormat)?;
+        check_version::<Self>(u16::from_le_bytes(version))?;
+        let mut incoming = incoming?;
+        call(StorageStep::Install, || incoming.flush().map_err(Into::into).and_then(|()| self.state.0.install(incoming)))?;
+        let head = self.load()?;
+        let found = self.committed.slot;
+        if found == slot { Ok((head, Format::Cbor)) } else { Err(StateFault::WrongSnapshot { found, expected: slot }) }
+    }
+
+    fn committed(&self) -> Option<&Committed> {
+        Some(&self.committed)
+    }
+
+    fn commit(&mut self, head: &mut Head, committed: Committed) -> Result<(), StateFault> {
+        let completed = std::mem::take(&mut head.completed);
+        let position =
+            Position { version: D::VERSION, slot: committed.slot, replica: committed.head.clone().into(), machine: head.clone() };
+        head.completed = completed;
+        let mut records = vec![(HEAD.into(), Some(encode(&position)?))];
+        for (name, client) in head.completed.take_changes() {
+            records.push((format!("{CLIENT}{name}"), client.map(encode).transpose()?));
+        }
+        call(StorageStep::Commit, || self.state.0.commit(&Commit { index: first_index(committed.slot), records }))?;
+        self.committed = committed;
+        Ok(())
+    }
+
+    fn sync(&mut self) -> Result<(), StateFault> {
+        let (found, expected) = (call(StorageStep::Sync, || self.state.0.sync())?, first_index(self.committed.slot));
+        if found == expected { Ok(()) } else { Err(StateFault::NotDurable { found, expected }) }
+    }
+}
+
+/// Hands on what the state writes.
+struct Pieces<'a, 'b> {
+    take: &'a mut TakePiece<'b>,
+    is_wanted: bool,
+}
+
+impl Write for Pieces<'_, '_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.is_wanted = self.is_wanted && (self.take)(bytes);
+        if self.is_wanted { Ok(bytes.len()) } else { Err(io::ErrorKind::BrokenPipe.into()) }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// A snapshot that is written to the storage while it arrives.
+struct Receiving<D: DiskState> {
+    prefix: Vec<u8>,
+    incoming: Result<D::Incoming, StateFault>,
+}
+
+impl<D: DiskState> SnapshotReader for Receiving<D> {
+    fn put(&mut self, bytes: &[u8]) -> bool {
+        let (prefix, rest) = bytes.split_at(bytes.len().min(PREFIX - self.prefix.len()));
+        self.prefix.extend_from_slice(prefix);
+        if !rest.is_empty()
+            && self.prefix.starts_with(MAGIC)
+            && let Ok(incoming) = &mut self.incoming
+            && let Err(fault) = call(StorageStep::Receive, || Ok(incoming.write_all(rest)?))
+        {
+            self.incoming = Err(fault);
+        }
+        self.incoming.is_ok()
+    }
+}

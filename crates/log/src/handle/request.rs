@@ -1,0 +1,158 @@
+//! An answer that is still to come, with a time-out and cancellation.
+
+use super::error::{Error, RequestError};
+use super::pending::{Pending, Sender};
+use futures_timer::Delay;
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll, Wake, Waker, ready};
+use std::time::Duration;
+
+/// Longer time-outs would overflow the clock.
+const MAX_TIMEOUT: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
+
+/// An answer that is still to come: `.await` it in async code, or [`wait`](Request::wait) for it in a thread.
+///
+/// Dropping it cancels the request. The replica hands a request to the log only while it reaches a majority; until then a cancelled
+/// command is certainly not executed.
+#[must_use = "a request is cancelled when it is dropped"]
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Request<T> {
+    source: Source<T>,
+    timer: Option<Delay>,
+}
+
+#[derive(Debug)]
+enum Source<T> {
+    Cancellable(Pending<Result<T, RequestError>>, Claim),
+    Other(Pending<T>),
+}
+
+/// Who has taken a request first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Claimant {
+    Caller,
+    Log,
+}
+
+/// Decides the race between cancelling a request and submitting it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Claim(Arc<OnceLock<Claimant>>);
+
+impl Claim {
+    /// Whether the request belongs to this side from now on.
+    pub(crate) fn take(&self, claimant: Claimant) -> bool {
+        *self.0.get_or_init(|| claimant) == claimant
+    }
+
+    pub(crate) fn is_withdrawn(&self) -> bool {
+        self.0.get() == Some(&Claimant::Caller)
+    }
+}
+
+/// Where the answer to a command goes.
+pub(crate) enum Reply<T> {
+    Plain(Sender<T>),
+    Cancellable(Sender<Result<T, RequestError>>, Claim),
+}
+
+impl<T> Reply<T> {
+    /// The caller may have stopped waiting.
+    #[inline]
+    pub(crate) fn send(self, outcome: Result<T, RequestError>) {
+        match self {
+            Reply::Plain(sender) => _ = sender.send(outcome.map_err(RequestError::into_plain)),
+            Reply::Cancellable(sender, _) => _ = sender.send(Ok(outcome)),
+        }
+    }
+
+    pub(crate) fn fail(self, error: Error) {
+        self.send(Err(error.into()));
+    }
+
+    #[inline]
+    pub(crate) fn claim(&self) -> Option<&Claim> {
+        if let Reply::Cancellable(_, claim) = self { Some(claim) } else { None }
+    }
+}
+
+impl<T> Pending<T> {
+    /// Stops waiting after this time, with [`RequestError::Unknown`]. The request itself goes on.
+    pub fn timeout(self, timeout: Duration) -> Request<T> {
+        Request { source: Source::Other(self), timer: None }.timeout(timeout)
+    }
+}
+
+impl<T> Request<T> {
+    pub(crate) fn new() -> (Reply<T>, Request<T>) {
+        let ((sender, pending), claim) = (Pending::new(), Claim::default());
+        (Reply::Cancellable(sender, claim.clone()), Request { source: Source::Cancellable(pending, claim), timer: None })
+    }
+
+    /// Sets a deadline, this long from now. If it passes while the request is awaited, the result is that of [`cancel`](Request::cancel).
+    pub fn timeout(mut self, timeout: Duration) -> Request<T> {
+        self.timer = Some(Delay::new(timeout.min(MAX_TIMEOUT)));
+        self
+    }
+
+    /// Gives up at once. Returns the answer if it has come.
+    ///
+    /// # Errors
+    /// [`Cancelled`](RequestError::Cancelled) if the log never got the command, and [`Unknown`](RequestError::Unknown) if it did.
+    pub fn cancel(mut self) -> Result<T, RequestError> {
+        match self.poll_answer(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(outcome) => outcome,
+            Poll::Pending => Err(self.withdraw()),
+        }
+    }
+
+    /// Blocks this thread until the answer is there, or the deadline has passed.
+    ///
+    /// # Errors
+    /// Those of the request.
+    pub fn wait(mut self) -> Result<T, RequestError> {
+        let waker = Waker::from(Arc::new(Unparker(std::thread::current())));
+        loop {
+            match Pin::new(&mut self).poll(&mut Context::from_waker(&waker)) {
+                Poll::Ready(outcome) => return outcome,
+                Poll::Pending => std::thread::park(),
+            }
+        }
+    }
+
+    fn poll_answer(&mut self, context: &mut Context<'_>) -> Poll<Result<T, RequestError>> {
+        Poll::Ready(match &mut self.source {
+            Source::Cancellable(pending, _) => ready!(Pin::new(pending).poll(context))?,
+            Source::Other(pending) => Ok(ready!(Pin::new(pending).poll(context))?),
+        })
+    }
+
+    fn withdraw(&self) -> RequestError {
+        let is_withdrawn = matches!(&self.source, Source::Cancellable(_, claim) if claim.take(Claimant::Caller));
+        if is_withdrawn { RequestError::Cancelled } else { RequestError::Unknown }
+    }
+}
+
+impl<T> Drop for Request<T> {
+    fn drop(&mut self) {
+        self.withdraw();
+    }
+}
+
+impl<T> Future for Request<T> {
+    type Output = Result<T, RequestError>;
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let answer = self.poll_answer(context);
+        let is_late = answer.is_pending() && self.timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready());
+        if is_late { Poll::Ready(Err(self.withdraw())) } else { answer }
+    }
+}
+
+struct Unparker(std::thread::Thread);
+
+impl Wake for Unparker {
+    fn wake(self: Arc<Self>) {
+        self.0.unpark();
+    }
+}

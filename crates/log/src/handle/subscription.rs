@@ -1,0 +1,107 @@
+//! Follows the commands that a replica applies.
+
+use super::entries::{Entries, Label, Next};
+use super::error::SubscriptionError;
+use super::executor::{Executor, Replicated};
+use super::pending::Pending;
+use super::state::Entry;
+use crate::encoding::decode_command;
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+/// A command that has been applied.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Applied<C> {
+    /// Its position in the log, the same on all replicas. Indices increase, with gaps.
+    pub index: u64,
+    /// What [`State::apply`](crate::State::apply) got with it.
+    pub entry: Entry,
+    /// The command.
+    pub command: C,
+}
+
+/// The applied commands after an index, each once and in order. Those that panicked, and repetitions of a
+/// [request id](crate::RequestId), are left out.
+///
+/// A subscriber never slows the replica down, and does not keep it running.
+#[non_exhaustive]
+pub struct Subscription<S> {
+    entries: Arc<Entries>,
+    position: u64,
+    state: PhantomData<fn() -> S>,
+}
+
+type Found<S> = Result<Applied<<S as Replicated>::Command>, Pending<()>>;
+
+impl<S: Replicated> Subscription<S> {
+    pub(crate) fn new(entries: Arc<Entries>, position: u64) -> Subscription<S> {
+        Subscription { entries, position, state: PhantomData }
+    }
+
+    /// The index after which the next entry comes. [`Log::subscribe`](crate::Log::subscribe) resumes there, at any replica.
+    pub fn position(&self) -> u64 {
+        self.position
+    }
+
+    /// Waits for the next entry. Dropping the future loses none.
+    ///
+    /// # Errors
+    /// [`Lagged`](SubscriptionError::Lagged) if this replica no longer has it, or never had it. The position then stays as it is, and so
+    /// does the error.
+    pub async fn next(&mut self) -> Result<Applied<S::Command>, SubscriptionError> {
+        loop {
+            let later = match self.find()? {
+                Ok(applied) => return Ok(applied),
+                Err(later) => later,
+            };
+            later.await.map_err(SubscriptionError::Ended)?;
+        }
+    }
+
+    /// The blocking form of [`next`](Subscription::next).
+    ///
+    /// # Errors
+    /// As for that.
+    pub fn wait(&mut self) -> Result<Applied<S::Command>, SubscriptionError> {
+        loop {
+            match self.find()? {
+                Ok(applied) => return Ok(applied),
+                Err(later) => later.wait().map_err(SubscriptionError::Ended)?,
+            }
+        }
+    }
+
+    /// The next entry, if it is there already.
+    ///
+    /// # Errors
+    /// As for [`next`](Subscription::next).
+    pub fn try_next(&mut self) -> Result<Option<Applied<S::Command>>, SubscriptionError> {
+        self.find().map(Result::ok)
+    }
+
+    fn find(&mut self) -> Result<Found<S>, SubscriptionError> {
+        match self.entries.after(self.position)? {
+            Next::Later(later) => Ok(Err(later)),
+            Next::Entry(Label { index, entry, .. }, bytes) => {
+                let command = decode_command(&bytes, S::Executor::RETIRED_FIELDS, &mut |_| ());
+                let command = command.map_err(|error| SubscriptionError::Undecodable { index, why: error.to_string() })?;
+                self.position = index;
+                Ok(Ok(Applied { index, entry, command }))
+            }
+        }
+    }
+}
+
+impl<S> Clone for Subscription<S> {
+    fn clone(&self) -> Subscription<S> {
+        Subscription { entries: self.entries.clone(), ..*self }
+    }
+}
+
+impl<S> fmt::Debug for Subscription<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Subscription").field("position", &self.position).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,91 @@
+//! A state machine with its own storage, which holds the head of a [snapshot](super::snapshots) beside the state.
+//!
+//! The storage is committed only at slots that the journal has recorded, so a restart finds the votes and the standing that belong to it.
+//! The exception is a state that was taken from another replica.
+
+use super::Replica;
+use crate::error::MachineStep;
+use crate::machine::{CHECKPOINT, Committed, SnapshotWriter, StateMachine};
+use std::sync::Arc;
+
+/// A batch is committed when its commands have this many bytes, or after this many nanoseconds.
+const BATCH_BYTES: usize = 4 << 20;
+const BATCH_TIME: u64 = 100_000_000;
+
+/// When the next batch is due.
+#[derive(Default)]
+pub(crate) struct CommitTimer {
+    /// When the open batch was first seen.
+    opened: Option<u64>,
+}
+
+impl CommitTimer {
+    /// Whether to commit now. The clock starts again in each epoch.
+    #[inline]
+    pub(crate) fn is_due<S: StateMachine>(&mut self, replica: &Replica<S>, now: u64, size_divisor: u64) -> bool {
+        let Some(committed) = replica.machine.own_storage() else { return false };
+        if committed.slot == replica.applied || replica.has_failed() {
+            self.opened = None;
+            return false;
+        }
+        let is_due =
+            now.abs_diff(*self.opened.get_or_insert(now)) >= BATCH_TIME || committed.open_bytes >= BATCH_BYTES / size_divisor as usize;
+        self.opened = self.opened.filter(|_| !is_due);
+        is_due
+    }
+}
+
+impl<S: StateMachine> Replica<S> {
+    #[inline]
+    pub(crate) fn has_own_storage(&self) -> bool {
+        self.machine.own_storage().is_some()
+    }
+
+    /// Takes the position of the machine's storage. The replica must be new.
+    pub(crate) fn resume_storage(&mut self) {
+        if self.machine.fault().is_some() {
+            return self.fail_machine(MachineStep::ReadSnapshot);
+        }
+        if let Some(head) = self.machine.own_storage().map(|committed| committed.head.clone()).filter(|head| !head.is_empty()) {
+            self.take_state(&head, |_, rest| rest.is_empty());
+        }
+    }
+
+    /// The first slot that is not applied in a snapshot that is taken now. Own storage is frozen as of its last commit.
+    pub(crate) fn snapshot_slot(&self) -> u64 {
+        self.machine.own_storage().map_or(self.applied, |committed| committed.slot)
+    }
+
+    /// The head of that snapshot.
+    pub(crate) fn snapshot_head(&self) -> Vec<u8> {
+        self.machine.own_storage().map_or_else(|| self.head(), |committed| committed.head.clone())
+    }
+
+    /// Ends the open batch of the machine's storage. A replica that has failed may have applied part of a slot, so it commits nothing.
+    pub(crate) fn commit_storage(&mut self) {
+        if self.has_own_storage() && !self.has_failed() {
+            self.machine.commit_own_storage(Committed { slot: self.applied, head: self.head(), open_bytes: 0 });
+            self.check_storage();
+        }
+    }
+
+    /// What the snapshot file in the data directory is to hold. Own storage is made durable first, and the file only refers to it.
+    pub(crate) fn checkpoint_writer(&mut self) -> SnapshotWriter {
+        if !self.has_own_storage() {
+            return self.writer();
+        }
+        self.commit_storage();
+        if !self.has_failed() {
+            self.machine.sync_own_storage();
+            self.check_storage();
+        }
+        let (head, is_durable) = (self.head(), !self.has_failed());
+        Arc::new(move |take| is_durable && take(&head) && take(CHECKPOINT))
+    }
+
+    fn check_storage(&mut self) {
+        if self.machine.fault().is_some() {
+            self.fail_machine(MachineStep::Commit);
+        }
+    }
+}
