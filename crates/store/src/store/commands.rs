@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn the_book_names_each_command() {
-        let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/book/src/replicate.md");
+        let page = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/book/src/store-redis.md");
         let text = std::fs::read_to_string(page).expect("the page on the store");
         let missing: Vec<&str> = COMMANDS.iter().map(|command| command.name).filter(|name| !text.contains(&format!("`{name}`"))).collect();
         assert!(missing.is_empty(), "{missing:?} are not in the table of the book");
