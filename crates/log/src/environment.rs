@@ -22,6 +22,10 @@ pub(crate) trait System: Send + Sync {
     fn worker(&self) -> Box<dyn Worker>;
     /// Pauses the calling background job.
     fn pause(&self, duration: Duration);
+    /// The length of a queue that a background job fills. The simulation runs a job in one step, so there it must not wait for room.
+    fn queue_length(&self, wanted: usize) -> usize {
+        wanted
+    }
 }
 
 /// A background thread. It runs its tasks in order, also after this handle is dropped.

@@ -30,7 +30,7 @@ pub use command::MAX_PROPOSAL;
 pub use disk_state::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use error::{Error, RequestError, SubscriptionError};
 pub use executor::Replicated;
-#[cfg(any(test, feature = "canaries"))]
+#[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::StateFault;
 pub(crate) use fault::message;
 pub use pending::Pending;
@@ -364,7 +364,7 @@ pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
 }
 
 /// The state in a snapshot of the machine.
-#[cfg(any(test, feature = "canaries"))]
+#[cfg(any(test, feature = "testing"))]
 pub(crate) fn decode_state<S: State>(snapshot: &[u8]) -> S {
     snapshot::Snapshot::read(snapshot).unwrap_or_else(|fault| panic!("{fault}")).0.state
 }

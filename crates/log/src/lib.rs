@@ -100,7 +100,7 @@ mod sessions;
 mod settings;
 #[doc(hidden)]
 pub mod shared;
-#[cfg(any(test, feature = "canaries"))]
+#[cfg(any(test, feature = "testing"))]
 #[doc(hidden)]
 pub mod simulation;
 pub mod snapshot;

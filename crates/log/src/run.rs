@@ -3,7 +3,7 @@
 mod admission;
 
 pub(crate) use admission::Admission;
-#[cfg(any(test, feature = "canaries"))]
+#[cfg(any(test, feature = "testing"))]
 pub(crate) use admission::Contact;
 
 use crate::environment::Environment;

@@ -184,7 +184,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.me
     }
 
-    #[cfg(any(test, feature = "canaries"))]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn replica(&mut self) -> &mut Replica<S> {
         &mut self.replica
     }

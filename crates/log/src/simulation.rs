@@ -7,11 +7,14 @@
 //! |---|---|
 //! | `system`, `volume`, `network` | clock and background jobs; a disk that tears writes; connections and frames |
 //! | `driver` | the event loop of one replica |
-//! | `ledger`, `clients` | the replicated state, typed and bare; its clients |
+//! | `ledger`, `store`, `application` | the replicated state, typed and bare; the same on disk; the program around it |
+//! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storm` | what operators do, right and wrong; the faults of a run |
 //! | `oracle`, `lockstep` | what must hold |
 
+mod application;
+mod attempts;
 mod clients;
 mod driver;
 mod ledger;
@@ -20,7 +23,9 @@ mod network;
 mod operator;
 mod oracle;
 mod random;
+mod store;
 mod storm;
+mod subscribers;
 mod system;
 #[cfg(test)]
 mod tests;

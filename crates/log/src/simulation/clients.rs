@@ -1,31 +1,31 @@
 //! The clients of one simulated replica. They use the handle of a typed log, or connections to a bare one.
 
 use super::MS;
-use super::ledger::{Answer, Command, Ledger, REPLY, parse_reply, request};
+use super::application::{Access, poll};
+use super::attempts::Attempt;
+use super::ledger::{Answer, Command, REPLY, parse_reply, request};
 use super::network::{End, Network};
 use super::oracle::Oracle;
-use crate::{Error, Log, Pending};
+use super::subscribers::Subscriber;
+use crate::{Error, Pending, RequestError};
 use std::collections::VecDeque;
-use std::pin::Pin;
-use std::task::{Context, Poll, Waker};
+use std::task::Poll;
 
 const CLIENTS: usize = 2;
 const KEYS: u64 = 4;
-
-/// How the clients reach their replica.
-pub(super) enum Access {
-    Opening(Pending<Log<Ledger>>),
-    Handle(Log<Ledger>),
-    Connections,
-    Stopped,
-}
 
 /// An operation without an answer.
 struct Open {
     operation: usize,
     is_read: bool,
-    /// `None` in the bare protocol.
-    pending: Option<Pending<Answer>>,
+    call: Call,
+}
+
+enum Call {
+    /// In the bare protocol.
+    Sent,
+    Pending(Pending<Answer>),
+    Cancellable(Attempt),
 }
 
 #[derive(Default)]
@@ -41,17 +41,14 @@ pub(super) struct Clients {
     host: usize,
     pub(super) access: Access,
     clients: [Client; CLIENTS],
+    pub(super) subscriber: Subscriber,
     /// How many operations were answered.
     pub(super) answers: u64,
 }
 
-pub(super) fn poll<T>(pending: &mut Pending<T>) -> Poll<Result<T, Error>> {
-    Pin::new(pending).poll(&mut Context::from_waker(Waker::noop()))
-}
-
 impl Clients {
     pub(super) fn new(host: usize, access: Access) -> Clients {
-        Clients { host, access, clients: Default::default(), answers: 0 }
+        Clients { host, access, clients: Default::default(), subscriber: Subscriber::Absent, answers: 0 }
     }
 
     /// Whether all operations before this one are answered.
@@ -59,32 +56,35 @@ impl Clients {
         self.clients.iter().all(|client| client.open.front().is_none_or(|open| open.operation >= operation))
     }
 
-    /// When a client has its next operation.
+    /// When a client has its next operation, or cancels one.
     pub(super) fn next_at(&self) -> u64 {
-        let idle = self.clients.iter().filter(|client| client.open.is_empty()).map(|client| client.next_at);
-        if matches!(self.access, Access::Handle(_) | Access::Connections) { idle.min().unwrap_or(u64::MAX) } else { u64::MAX }
+        let times = self.clients.iter().map(|client| client.open.front().map_or(client.next_at, Open::deadline));
+        if matches!(self.access, Access::Handle(_) | Access::Connections) { times.min().unwrap_or(u64::MAX) } else { u64::MAX }
     }
 
-    /// Begins the operations that are due. A client sometimes has several at once.
+    /// Begins and cancels the operations that are due. A client sometimes has several at once.
     pub(super) fn call(&mut self, network: &mut Network, oracle: &mut Oracle, max_pause: u64) {
         let now = network.now;
-        for client in self.clients.iter_mut().filter(|client| client.open.is_empty() && client.next_at <= now) {
-            client.next_at = now + MS / 10 + network.random.below(max_pause);
-            for _ in 0..network.random.pick(&[1, 1, 1, 1, 3]) {
-                let (key, amount, is_read) = (network.random.below(KEYS) as u8, network.random.below(3) as u8, network.random.one_in(3));
-                let (operation, command) = oracle.call(now, key, amount, is_read);
-                let pending = match &self.access {
-                    Access::Handle(log) if is_read => Some(log.read(move |ledger| ledger.answer(key))),
-                    Access::Handle(log) => Some(log.propose(command)),
-                    _ => {
-                        let end = *client.connection.get_or_insert_with(|| network.connect(None, self.host));
-                        network.send(end, request(is_read, command));
-                        None
-                    }
-                };
-                client.open.push_back(Open { operation, is_read, pending });
+        for client in &mut self.clients {
+            if let Some(open) = client.open.pop_front_if(|open| open.deadline() <= now) {
+                open.abandon(now, oracle);
+            } else if client.open.is_empty() && client.next_at <= now {
+                client.next_at = now + MS / 10 + network.random.below(max_pause);
+                for _ in 0..network.random.pick(&[1, 1, 1, 1, 3]) {
+                    let open = client.begin(self.host, &self.access, network, oracle);
+                    client.open.push_back(open);
+                }
             }
         }
+        if let Access::Handle(log) = &self.access {
+            self.subscriber.act(&**log, &mut network.random, oracle);
+        }
+    }
+
+    /// The process has ended. Its clients go on elsewhere.
+    pub(super) fn abandon(mut self, now: u64, oracle: &mut Oracle) {
+        self.subscriber.leave(oracle);
+        self.clients.into_iter().flat_map(|client| client.open).for_each(|open| open.abandon(now, oracle));
     }
 
     /// Proposes a command on which the defective program panics. Returns its operation and its answer.
@@ -103,16 +103,17 @@ impl Clients {
         }
         for client in &mut self.clients {
             while let Some(outcome) = client.next_outcome(network) {
-                let Open { operation, is_read, .. } = client.open.pop_front().expect("it has an outcome");
-                match outcome {
-                    Ok(answer) => {
+                let Open { operation, is_read, call } = client.open.pop_front().expect("it has an outcome");
+                match (call, outcome) {
+                    (Call::Cancellable(attempt), outcome) => attempt.purpose.conclude(operation, outcome, network.now, oracle),
+                    (_, Ok(answer)) => {
                         let is_in_order = answer.count >= client.seen + u32::from(!is_read);
                         assert!(is_in_order || client.connection.is_none() || oracle.is_suspended, "a connection is answered in order");
                         (client.seen, self.answers) = (answer.count, self.answers + 1);
                         oracle.answer(network.now, operation, is_read, answer);
                     }
-                    Err(error) if error.is_not_executed() => oracle.refuse(operation),
-                    Err(_) => oracle.count("unknown outcomes"),
+                    (_, Err(RequestError::NotExecuted(_))) => oracle.refuse(operation),
+                    (_, Err(_)) => oracle.count("unknown outcomes"),
                 }
             }
             if let Some(end) = client.connection.take_if(|end| network.sockets[*end].is_broken) {
@@ -123,14 +124,57 @@ impl Clients {
     }
 }
 
-impl Client {
-    /// The outcome of the oldest open operation, if it is known.
-    fn next_outcome(&mut self, network: &mut Network) -> Option<Result<Answer, Error>> {
-        if let Some(pending) = &mut self.open.front_mut()?.pending {
-            return if let Poll::Ready(outcome) = poll(pending) { Some(outcome) } else { None };
+impl Open {
+    fn deadline(&self) -> u64 {
+        if let Call::Cancellable(attempt) = &self.call { attempt.deadline } else { u64::MAX }
+    }
+
+    fn abandon(self, now: u64, oracle: &mut Oracle) {
+        if let Call::Cancellable(Attempt { request, purpose, .. }) = self.call {
+            purpose.conclude(self.operation, request.cancel(), now, oracle);
         }
+    }
+}
+
+impl Client {
+    fn begin(&mut self, host: usize, access: &Access, network: &mut Network, oracle: &mut Oracle) -> Open {
+        let (now, random) = (network.now, &mut network.random);
+        if let Access::Handle(log) = access
+            && random.one_in(3)
+            && let Some((operation, attempt)) = Attempt::next(&**log, now, random, oracle)
+        {
+            return Open { operation, is_read: false, call: Call::Cancellable(attempt) };
+        }
+        let (key, amount, is_read) = (random.below(KEYS) as u8, random.below(3) as u8, random.one_in(3));
+        let (operation, command) = oracle.call(now, key, amount, is_read);
+        let call = match access {
+            Access::Handle(log) if is_read => Call::Pending(log.read(key)),
+            Access::Handle(log) if random.one_in(2) => Call::Pending(log.propose(command)),
+            Access::Handle(log) => Call::Cancellable(Attempt::first(&**log, (operation, command), now, random)),
+            _ => {
+                let end = *self.connection.get_or_insert_with(|| network.connect(None, host));
+                network.send(end, request(is_read, command));
+                Call::Sent
+            }
+        };
+        Open { operation, is_read, call }
+    }
+
+    /// The outcome of the oldest open operation, if it is known.
+    fn next_outcome(&mut self, network: &mut Network) -> Option<Result<Answer, RequestError>> {
+        let polled = match &mut self.open.front_mut()?.call {
+            Call::Pending(pending) => poll(pending).map_err(Error::into),
+            Call::Cancellable(attempt) => poll(&mut attempt.request),
+            Call::Sent => return self.next_reply(network),
+        };
+        if let Poll::Ready(outcome) = polled { Some(outcome) } else { None }
+    }
+
+    fn next_reply(&mut self, network: &mut Network) -> Option<Result<Answer, RequestError>> {
         let socket = &mut network.sockets[self.connection?];
-        let Some(answer) = socket.received.first_chunk().map(parse_reply) else { return socket.is_broken.then_some(Err(Error::Unknown)) };
+        let Some(answer) = socket.received.first_chunk().map(parse_reply) else {
+            return socket.is_broken.then_some(Err(RequestError::Unknown));
+        };
         socket.received.drain(..REPLY);
         Some(Ok(answer))
     }

@@ -1,10 +1,14 @@
 //! What the simulated replicas replicate: counters, and the list of all commands. It serves as a typed state and as a bare state machine.
 
-use crate::{Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
+use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// How long request ids are kept. The wall clocks of a storm differ by less.
+pub(super) const ID_LIFETIME: Duration = Duration::from_secs(3 * 60 * 60);
 
 /// The versions of the typed program.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -39,7 +43,7 @@ pub(super) struct Command {
 }
 
 /// A counter, and the commands so far: their number and their hash.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Answer {
     pub(super) sum: u32,
     pub(super) count: u32,
@@ -97,6 +101,7 @@ impl Ledger {
 impl State for Ledger {
     type Command = Command;
     type Answer = Answer;
+    const ANSWERS: Answers<Answer> = Answers::kept_for(ID_LIFETIME);
     fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
         self.time = entry.time.as_millis() as u64;
         let answer = self.add(command);

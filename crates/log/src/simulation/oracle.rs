@@ -3,9 +3,9 @@
 use super::PEER_PORT;
 use super::ledger::{Answer, Command, extend_hash};
 use super::lockstep::Recordings;
-use crate::{Batch, Member, Members, Replica, StateMachine};
+use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// How often each kind of event has happened in some runs.
 pub type Coverage = BTreeMap<&'static str, u64>;
@@ -56,6 +56,24 @@ impl Object for Counter {
     }
 }
 
+/// A request with an id that a client may send again.
+pub(super) struct Retry {
+    pub(super) operation: usize,
+    pub(super) command: Command,
+    pub(super) id: RequestId,
+    /// An earlier attempt was answered, or its outcome is unknown.
+    pub(super) may_be_executed: bool,
+    pub(super) answer: Option<Answer>,
+}
+
+/// The position of a subscriber, and the commands before it: their number and their hash.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Cursor {
+    pub(super) index: u64,
+    pub(super) count: u32,
+    pub(super) hash: u64,
+}
+
 #[derive(Default)]
 pub(super) struct Oracle {
     /// An operator has done what no log survives, so histories may differ.
@@ -78,6 +96,11 @@ pub(super) struct Oracle {
     /// The hash of the first so many commands, from answers; and the position of each acknowledged command.
     hashes: BTreeMap<u32, u64>,
     acknowledged: BTreeMap<u32, u32>,
+    /// The index and the entry with which subscribers got the command at each position.
+    delivered: BTreeMap<u32, (u64, Entry)>,
+    /// The requests and the subscribers that wait for a client of any replica to take them up.
+    pub(super) retries: VecDeque<Retry>,
+    pub(super) cursors: VecDeque<Cursor>,
     /// When the last answer was given, and the longest time between two.
     answered_at: u64,
     pub(super) silence: u64,
@@ -103,7 +126,7 @@ impl Oracle {
         if self.is_suspended || from == replica.applied() {
             return;
         }
-        let first = (from..=replica.applied()).find(|slot| replica.log_from(*slot).is_some()).expect("it has the log from its end on");
+        let first = (from..replica.applied()).rev().find(|slot| replica.log_from(*slot).is_none()).map_or(from, |missing| missing + 1);
         if first > from && from > 0 {
             self.count("slots skipped");
         }
@@ -141,11 +164,28 @@ impl Oracle {
         self.history[operation].returned = Some((now, answer.sum));
         self.silence = self.silence.max(now - std::mem::replace(&mut self.answered_at, now));
         self.count(if is_read { "reads" } else { "writes" });
-        let hash = *self.hashes.entry(answer.count).or_insert(answer.hash);
-        assert!(hash == answer.hash || self.is_suspended, "two answers differ in the first {} commands", answer.count);
-        if !is_read {
-            self.acknowledged.insert(self.first_id + operation as u32, answer.count);
-        }
+        self.acknowledge((!is_read).then_some(self.first_id + operation as u32), answer.count, answer.hash);
+    }
+
+    /// A client has seen so many commands with this hash, and perhaps the id of the last one.
+    fn acknowledge(&mut self, id: Option<u32>, count: u32, hash: u64) {
+        let known = *self.hashes.entry(count).or_insert(hash);
+        assert!(known == hash || self.is_suspended, "two clients differ in the first {count} commands");
+        let position = id.map_or(count, |id| *self.acknowledged.entry(id).or_insert(count));
+        assert!(position == count || self.is_suspended, "a command is seen at the positions {position} and {count}");
+    }
+
+    /// A subscriber has got a command, and is at this cursor after it. That is as final as an answer.
+    pub(super) fn deliver(&mut self, cursor: Cursor, applied: &Applied<Command>) {
+        self.count("entries for subscribers");
+        self.acknowledge(Some(applied.command.id), cursor.count, cursor.hash);
+        let label = (applied.index, applied.entry);
+        assert!(*self.delivered.entry(cursor.count).or_insert(label) == label || self.is_suspended, "a command has one index and one time");
+    }
+
+    /// A request that was not executed is sent again.
+    pub(super) fn reopen(&mut self, operation: usize) {
+        self.refused.remove(&operation);
     }
 
     /// The replica has said that the command was not executed, and will not be.

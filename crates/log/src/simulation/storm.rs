@@ -11,6 +11,7 @@ use super::{MS, TIMEOUT};
 use crate::environment::lock;
 
 const MAX_MEMBERS: usize = 6;
+const STORES: bool = false;
 const FAULTS_PER_RUN: usize = 5;
 
 #[derive(Clone, Copy, Debug)]
@@ -187,12 +188,14 @@ impl World {
 pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
-    let shape = Shape {
+    let mut shape = Shape {
         replicas: if rolls_back { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
         has_disks: rolls_back || !random.one_in(5),
-        is_typed: random.one_in(2),
+        is_typed: !random.one_in(3),
+        has_store: false,
         size_divisor: if rolls_back { 1 << 8 } else { random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14]) },
     };
+    shape.has_store = STORES && shape.is_typed && shape.has_disks && random.one_in(2);
     let mut world = World::new(random.next(), shape);
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}"));

@@ -67,6 +67,10 @@ impl System for Process {
     }
 
     fn pause(&self, _: Duration) {}
+
+    fn queue_length(&self, wanted: usize) -> usize {
+        wanted << 10
+    }
 }
 
 impl Worker for Tasks {

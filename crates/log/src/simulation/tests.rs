@@ -48,7 +48,7 @@ fn a_run_depends_on_its_seed_alone() {
 
 /// A cluster in which all members vote.
 fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
-    let mut world = World::new(seed, Shape { replicas, has_disks, is_typed: false, size_divisor: 1 << 6 });
+    let mut world = World::new(seed, Shape { replicas, has_disks, is_typed: false, has_store: false, size_divisor: 1 << 6 });
     world.make_whole();
     world
 }
@@ -205,7 +205,7 @@ fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
 #[test]
 fn time_outs_adapt_to_the_round_trip() {
     for round_trip in [20 * MS, 100 * MS, 200 * MS, 400 * MS] {
-        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: false, size_divisor: 1 << 6 });
+        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: false, has_store: false, size_divisor: 1 << 6 });
         world.network.borrow_mut().weather = Weather { min_delay: round_trip / 2, ..Weather::calm() };
         (0..3).for_each(|host| world.start(host));
         assert!(world.run_until(30 * round_trip + 1000 * MS, World::is_whole), "{}", world.describe());

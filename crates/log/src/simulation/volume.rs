@@ -41,8 +41,33 @@ impl Inode {
     }
 }
 
+/// The content of a transactional store after its last synced commit, and after each later one.
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct Commits {
+    durable: Option<Arc<[u8]>>,
+    unsynced: Vec<Arc<[u8]>>,
+}
+
+impl Commits {
+    pub(super) fn last(&self) -> Option<Arc<[u8]>> {
+        self.unsynced.last().or(self.durable.as_ref()).cloned()
+    }
+
+    pub(super) fn push(&mut self, content: Arc<[u8]>) {
+        self.unsynced.push(content);
+    }
+
+    pub(super) fn sync(&mut self) {
+        *self = Commits { durable: self.last(), unsynced: vec![] };
+    }
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Content {
+    /// The state on disk, which is beside the data directory.
+    pub(super) store: Commits,
+    /// The same for a real store.
+    pub(super) real_store: Option<Arc<tempfile::TempDir>>,
     inodes: Vec<Inode>,
     names: Names,
     /// The directory at the last sync and after each change since, without its present state.
@@ -51,6 +76,8 @@ pub(super) struct Content {
     process: u64,
     /// The process dies before the change after this many.
     pub(super) changes_left: Option<u64>,
+    /// What `changes_left` becomes when the store has installed a snapshot.
+    pub(super) changes_after_install: Option<u64>,
     pub(super) has_died: bool,
     pub(super) is_full: bool,
     pub(super) syncs: u64,
@@ -76,10 +103,11 @@ impl Content {
 
     /// Ends the access of the running process. What it has written stays in the page cache.
     pub(super) fn detach(&mut self) {
-        (self.process, self.changes_left, self.has_died) = (self.process + 1, None, false);
+        (self.process, self.changes_left, self.changes_after_install, self.has_died) = (self.process + 1, None, None, false);
     }
 
-    pub(super) fn lose_power(&mut self, random: &mut Random) {
+    /// Returns whether the store has lost a commit.
+    pub(super) fn lose_power(&mut self, random: &mut Random) -> bool {
         let kept = random.below(self.earlier_names.len() as u64 + 1) as usize;
         if let Some(names) = std::mem::take(&mut self.earlier_names).into_iter().nth(kept) {
             self.names = names;
@@ -89,6 +117,11 @@ impl Content {
             inode.write_back(length, || random.one_in(2));
             inode.data.clone_from(&inode.durable);
         }
+        let unsynced = self.store.unsynced.len();
+        let kept = if unsynced == 0 { 0 } else { random.below(unsynced as u64 + 1) as usize };
+        self.store.unsynced.truncate(kept);
+        self.store.sync();
+        kept < unsynced
     }
 
     fn change_names(&mut self) -> &mut Names {
@@ -111,13 +144,13 @@ impl Mount {
         Mount { volume: volume.clone(), process: lock(volume).process }
     }
 
-    fn content(&self) -> io::Result<MutexGuard<'_, Content>> {
+    pub(super) fn content(&self) -> io::Result<MutexGuard<'_, Content>> {
         let content = lock(&self.volume);
         if content.process == self.process && !content.has_died { Ok(content) } else { Err(io::Error::other("the process has died")) }
     }
 
     /// The content, for an operation before which the process may die.
-    fn change(&self) -> io::Result<MutexGuard<'_, Content>> {
+    pub(super) fn change(&self) -> io::Result<MutexGuard<'_, Content>> {
         let mut content = self.content()?;
         content.has_died = content.changes_left == Some(0);
         content.changes_left = content.changes_left.map(|left| left.saturating_sub(1));

@@ -1,31 +1,34 @@
 //! The hosts of a simulated cluster, and the virtual time in which they run.
 
-use super::clients::{Access, Clients, poll};
+use super::application::{Access, Handle, Later, Launch, Started, poll};
+use super::clients::Clients;
 use super::driver::{Driver, Machine};
-use super::ledger::{Bare, Ledger, PROGRAM, Program};
+use super::ledger::{Ledger, PROGRAM, Program};
 use super::network::{Network, Weather};
 use super::oracle::{Oracle, View, host_of};
 use super::random::Random;
+use super::store::Store;
 use super::system::Process;
 use super::volume::{Mount, Volume};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::environment::{Environment, lock};
 use crate::error::ReplicaError;
-use crate::handle::Launcher;
 use crate::progress::Heartbeat;
-use crate::run::{Admission, Contact, replicate};
+use crate::run::{Admission, Contact};
 use crate::server::{frame, hello, kind};
-use crate::{Config, Event, Members, Start};
+use crate::settings::Settings;
+use crate::{Config, Event, Members, OnDisk, Start};
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
+use std::task::Poll;
 use std::time::Duration;
 
 const SECRET: &str = "sesame";
+/// How many bytes of entries a replica keeps for subscribers: none, one entry, a few, or all.
+const KEPT_ENTRIES: [usize; 6] = [0, 1, 2000, 2000, 1 << 20, 1 << 20];
 
 thread_local! {
     /// The time and the host for the events that are printed; `None`: they are not.
@@ -40,6 +43,8 @@ pub(super) struct Shape {
     pub(super) replicas: usize,
     pub(super) has_disks: bool,
     pub(super) is_typed: bool,
+    /// The typed state is on disk, in a [`Store`].
+    pub(super) has_store: bool,
     /// See [`Environment::size_divisor`].
     pub(super) size_divisor: u64,
 }
@@ -51,7 +56,12 @@ pub(super) enum Crash {
     Power,
 }
 
-type Replica = Pin<Box<dyn Future<Output = Result<(), ReplicaError>>>>;
+/// A user's state, which the replicas run together with the ledger.
+pub(super) trait Guest {
+    fn launch(&self, launch: Launch) -> Started;
+    /// Is called whenever a replica has worked, with the error that has stopped it. It may end the run by unwinding.
+    fn inspect(&self, error: Option<&ReplicaError>);
+}
 
 pub(super) struct Host {
     pub(super) machine: Rc<Machine>,
@@ -61,7 +71,7 @@ pub(super) struct Host {
     pub(super) program: Program,
     /// How many milliseconds its wall clock is ahead.
     pub(super) skew: u64,
-    running: Option<(Replica, Arc<Process>)>,
+    running: Option<(Later<(), ReplicaError>, Arc<Process>)>,
     is_terminated: bool,
     /// When its next background task runs.
     task_at: u64,
@@ -91,6 +101,7 @@ pub(super) struct World {
     /// The longest time before a background task runs.
     pub(super) task_delay: u64,
     pub(super) is_traced: bool,
+    pub(super) guest: Option<Rc<dyn Guest>>,
 }
 
 pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
@@ -110,7 +121,7 @@ impl World {
         let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| (0..shape.replicas).map(|host| address(port, host)).collect::<Vec<_>>());
         (oracle.members, oracle.first_id) = (Members::first(&peers, &clients), 1);
         let (network, oracle) = (Rc::new(network.into()), Rc::new(oracle.into()));
-        let mut world = World { shape, hosts: vec![], network, oracle, random, load: None, task_delay: MS, is_traced: false };
+        let mut world = World { shape, hosts: vec![], network, oracle, random, load: None, task_delay: MS, is_traced: false, guest: None };
         (0..shape.replicas).for_each(|_| _ = world.add_host(false));
         world
     }
@@ -190,27 +201,40 @@ impl World {
         (config, Start::Join(address(CLIENT_PORT, asked).into()), Some(contact.ok_or(io::ErrorKind::TimedOut.into())))
     }
 
+    /// A new process at a host.
+    pub(super) fn prepare(&mut self, host: usize) -> (Arc<Process>, Launch) {
+        let (config, start, contact) = self.command_line(host);
+        self.trace(format_args!("host {host} starts as {start:?}"));
+        let process = Arc::new(Process::new(self.random.next()));
+        let Host { machine, volume, .. } = &self.hosts[host];
+        let env = Environment { system: process.clone(), files: Arc::new(Mount::new(volume)), size_divisor: self.shape.size_divisor };
+        let admission = Admission::new(&env, &config, &start, contact).expect("the configuration is valid");
+        let (network, oracle) = (self.network.clone(), self.oracle.clone());
+        let driver = Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
+        let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
+        (process, Launch { driver, admission, settings: Settings { kept_entries, ..config.into() } })
+    }
+
+    pub(super) fn open_store(&self, host: usize) -> OnDisk<Store> {
+        // Every version of the program can open its store.
+        PROGRAM.set(Program::Repaired);
+        OnDisk::new(Store::open(Mount::new(&self.hosts[host].volume)).expect("a store holds whole commits"))
+    }
+
     /// Starts the replica of a host, unless it runs.
     pub(super) fn start(&mut self, host: usize) {
         if self.hosts[host].is_running() {
             return;
         }
-        let (config, start, contact) = self.command_line(host);
-        self.trace(format_args!("host {host} starts as {start:?}"));
-        let (process, now) = (Arc::new(Process::new(self.random.next())), self.now());
-        let Host { machine, volume, running, clients, error, is_terminated, .. } = &mut self.hosts[host];
-        let env = Environment { system: process.clone(), files: Arc::new(Mount::new(volume)), size_divisor: self.shape.size_divisor };
-        let admission = Admission::new(&env, &config, &start, contact).expect("the configuration is valid");
-        let (network, oracle) = (self.network.clone(), self.oracle.clone());
-        let driver = Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
-        let (replica, access): (Replica, _) = if self.shape.is_typed {
-            let (launcher, opening) = Launcher::new(config.into());
-            let run = async move { launcher.run(&driver, &admission, Ledger::default()).await };
-            (Box::pin(async move { run.await.unwrap_or_else(|panic| panic!("{panic}")) }), Access::Opening(opening))
-        } else {
-            let config = config.into();
-            (Box::pin(async move { replicate(&driver, &admission, &config, Ledger::default(), Bare).await.map(drop) }), Access::Connections)
+        let (process, launch) = self.prepare(host);
+        let (replica, access) = match &self.guest {
+            Some(guest) => guest.launch(launch),
+            None if self.shape.has_store => launch.typed(self.open_store(host)),
+            None if self.shape.is_typed => launch.typed(Ledger::default()),
+            None => launch.bare(Ledger::default()),
         };
+        let now = self.now();
+        let Host { machine, running, clients, error, is_terminated, .. } = &mut self.hosts[host];
         machine.wakes_at.set(now);
         machine.blocked_until.set(now);
         (*running, *clients, *error, *is_terminated) = (Some((replica, process)), Clients::new(host, access), None, false);
@@ -220,8 +244,8 @@ impl World {
     pub(super) fn crash(&mut self, host: usize, crash: Crash) {
         self.trace(format_args!("host {host} crashes: {crash:?}"));
         self.remove_process(host);
-        if crash == Crash::Power {
-            lock(&self.hosts[host].volume).lose_power(&mut self.random);
+        if crash == Crash::Power && lock(&self.hosts[host].volume).lose_power(&mut self.random) {
+            self.oracle.borrow_mut().count("lost commits of a store");
         }
     }
 
@@ -240,12 +264,13 @@ impl World {
             process.kill();
         }
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
-        (*clients, *task_at) = (Clients::new(host, Access::Stopped), u64::MAX);
+        std::mem::replace(clients, Clients::new(host, Access::Stopped)).abandon(self.network.borrow().now, &mut self.oracle.borrow_mut());
+        *task_at = u64::MAX;
         machine.view.take();
     }
 
     /// Makes the thread-local state that of a host.
-    fn enter(&self, host: usize) {
+    pub(super) fn enter(&self, host: usize) {
         let Host { program, is_terminated, running, skew, .. } = &self.hosts[host];
         PROGRAM.set(*program);
         IS_TERMINATED.set(*is_terminated);
@@ -257,7 +282,7 @@ impl World {
     fn step(&mut self, host: usize) {
         self.enter(host);
         let Some((replica, _)) = &mut self.hosts[host].running else { return };
-        let ended = replica.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+        let ended = poll(replica);
         self.after_work(host, ended);
     }
 
@@ -277,6 +302,7 @@ impl World {
             self.remove_process(host);
             self.hosts[host].error = result.err();
         }
+        self.guest.iter().for_each(|guest| guest.inspect(self.hosts[host].error.as_ref()));
     }
 
     /// Runs until the condition holds, at most so long. Returns whether it holds.
@@ -339,17 +365,53 @@ impl World {
         self.hosts[host].machine.wakes_at.set(self.now());
     }
 
+    /// The handle of a typed replica, once it is open.
+    pub(super) fn handle(&self, host: usize) -> Option<&dyn Handle> {
+        self.enter(host);
+        if let Access::Handle(log) = &self.hosts[host].clients.access { Some(&**log) } else { None }
+    }
+
+    /// Runs until a request to the handle of a host is answered, at most so long.
+    pub(super) fn wait_for<F: Future + Unpin>(&mut self, host: usize, request: F, duration: u64) -> Option<F::Output> {
+        self.wake(host);
+        let (request, answer) = (RefCell::new(request), RefCell::new(None));
+        self.run_until(duration, |_| {
+            let Poll::Ready(ready) = poll(&mut *request.borrow_mut()) else { return false };
+            answer.replace(Some(ready));
+            true
+        });
+        answer.into_inner()
+    }
+
+    /// The ledger of a member of an idle cluster. The subscriber there must have all its commands.
+    pub(super) fn read_ledger(&mut self, host: usize) -> Ledger {
+        const PATIENCE: u64 = 30_000 * MS;
+        if !self.shape.is_typed {
+            let machine = self.hosts[host].machine.clone();
+            machine.snapshot.replace(Some(vec![]));
+            self.wake(host);
+            assert!(self.run_until(PATIENCE, |_| machine.snapshot.borrow().as_ref().is_some_and(|bytes| !bytes.is_empty())));
+            // The state of a guest follows the ledger.
+            return rmp_serde::from_read(&machine.snapshot.take().expect("it was just written")[..]).expect("it was just written");
+        }
+        assert!(self.run_until(PATIENCE, |world| world.handle(host).is_some()), "host {host} does not open");
+        let read = self.handle(host).expect("it has just opened").read_ledger();
+        let ledger = self.wait_for(host, read, PATIENCE).and_then(Result::ok).unwrap_or_else(|| panic!("host {host} answers no read"));
+        self.enter(host);
+        let subscriber = &mut self.hosts[host].clients.subscriber;
+        subscriber.take_entries(&mut self.oracle.borrow_mut());
+        assert!(
+            subscriber.count().is_none_or(|count| count as usize == ledger.executed.len()),
+            "a subscriber of host {host} lacks entries"
+        );
+        ledger
+    }
+
     /// Proposes a poisoned command at a host, and waits for the answer. Returns whether that says that it has panicked.
     pub(super) fn poison(&mut self, host: usize) -> bool {
         self.enter(host);
         let Some((operation, pending)) = self.hosts[host].clients.poison(self.now(), &mut self.oracle.borrow_mut()) else { return false };
-        self.wake(host);
-        let (pending, answer) = (RefCell::new(pending), RefCell::new(Poll::Pending));
-        self.run_until(5000 * MS, |_| {
-            *answer.borrow_mut() = poll(&mut pending.borrow_mut());
-            answer.borrow().is_ready()
-        });
-        let has_panicked = matches!(answer.into_inner(), Poll::Ready(Err(crate::Error::Panicked(_))));
+        let has_panicked = matches!(self.wait_for(host, pending, 5000 * MS), Some(Err(crate::Error::Panicked(_))));
         if has_panicked {
             self.oracle.borrow_mut().refuse(operation);
         }

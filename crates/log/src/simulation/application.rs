@@ -1,0 +1,106 @@
+//! The program around a simulated replica: how it starts its state, and the handle that its clients use.
+//!
+//! Every simulated state holds a [`Ledger`], so one set of clients and oracles serves them all: `launch.typed(Ledger::default())`.
+
+use super::driver::Driver;
+use super::ledger::{Answer, Bare, Command, Ledger};
+use crate::error::ReplicaError;
+use crate::handle::Launcher;
+use crate::run::{Admission, replicate};
+use crate::settings::Settings;
+use crate::{Applied, Error, Log, Pending, Replicated, Request, RequestId, StateMachine, SubscriptionError};
+use std::pin::Pin;
+use std::task::{Context, Poll, Waker};
+
+/// A result that is still to come.
+pub(super) type Later<T, E = Error> = Pin<Box<dyn Future<Output = Result<T, E>>>>;
+/// A running replica, and the way to it.
+pub(super) type Started = (Later<(), ReplicaError>, Access);
+/// Takes the next entry of a subscription, if it is there.
+pub(super) type Feed = Box<dyn FnMut() -> Result<Option<Applied<Command>>, SubscriptionError>>;
+
+/// How the clients reach their replica.
+pub(super) enum Access {
+    Opening(Later<Box<dyn Handle>>),
+    Handle(Box<dyn Handle>),
+    Connections,
+    Stopped,
+}
+
+pub(super) trait HasLedger: Replicated<Command = Command, Answer = Answer> {
+    fn ledger(&self) -> &Ledger;
+}
+
+/// A [`Log`] of any such state.
+pub(super) trait Handle {
+    fn propose(&self, command: Command) -> Pending<Answer>;
+    fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer>;
+    fn read(&self, key: u8) -> Pending<Answer>;
+    fn read_ledger(&self) -> Pending<Ledger>;
+    fn subscribe(&self, after: u64) -> Feed;
+    /// What the read has seen, the position of the subscription, and the subscription.
+    fn read_and_subscribe(&self) -> Later<(Answer, u64, Feed)>;
+}
+
+/// All that a replica needs besides its state.
+pub(super) struct Launch {
+    pub(super) driver: Driver,
+    pub(super) admission: Admission,
+    pub(super) settings: Settings,
+}
+
+pub(super) fn poll<F: Future + Unpin>(future: &mut F) -> Poll<F::Output> {
+    Pin::new(future).poll(&mut Context::from_waker(Waker::noop()))
+}
+
+impl Launch {
+    pub(super) fn typed<S: HasLedger>(self, state: S) -> Started {
+        let Launch { driver, admission, settings } = self;
+        let (launcher, opening) = Launcher::new(settings);
+        let run = async move { launcher.run(&driver, &admission, state).await.unwrap_or_else(|panic| panic!("{panic}")) };
+        (Box::pin(run), Access::Opening(Box::pin(async { opening.await.map(|log| Box::new(log) as _) })))
+    }
+
+    /// The machine speaks the protocol of the ledger.
+    pub(super) fn bare(self, machine: impl StateMachine + 'static) -> Started {
+        let Launch { driver, admission, settings } = self;
+        (Box::pin(async move { replicate(&driver, &admission, &settings, machine, Bare).await.map(drop) }), Access::Connections)
+    }
+}
+
+impl HasLedger for Ledger {
+    fn ledger(&self) -> &Ledger {
+        self
+    }
+}
+
+impl<S: HasLedger> Handle for Log<S> {
+    fn propose(&self, command: Command) -> Pending<Answer> {
+        Log::propose(self, command)
+    }
+
+    fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer> {
+        id.map_or_else(|| Log::submit(self, command), |id| self.submit_once(id, command))
+    }
+
+    fn read(&self, key: u8) -> Pending<Answer> {
+        Log::read(self, move |state| state.ledger().answer(key))
+    }
+
+    fn read_ledger(&self) -> Pending<Ledger> {
+        Log::read(self, |state| state.ledger().clone())
+    }
+
+    fn subscribe(&self, after: u64) -> Feed {
+        let mut subscription = Log::subscribe(self, after);
+        Box::new(move || subscription.try_next())
+    }
+
+    fn read_and_subscribe(&self) -> Later<(Answer, u64, Feed)> {
+        let pending = Log::read_and_subscribe(self, |state| state.ledger().answer(0));
+        Box::pin(async {
+            let (answer, mut subscription) = pending.await?;
+            Ok((answer, subscription.position(), Box::new(move || subscription.try_next()) as _))
+        })
+    }
+}
