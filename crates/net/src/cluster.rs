@@ -338,7 +338,7 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<SocketAddr>, Problem> {
     Ok(by_id.into_values().collect())
 }
 
-/// `50ms`, `2s`, `100us`, `1500ns`, `1m`.
+/// Parses a whole number with its unit: `50ms`, `2s`, `100us`, `1500ns`, `1m`. All command lines and configuration files use it.
 pub fn duration(text: &str) -> Option<Duration> {
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let count: u64 = text[..digits].parse().ok()?;

@@ -66,15 +66,9 @@ pub fn duration(text: &str) -> Result<Duration, String> {
     time(text).filter(|d| !d.is_zero()).ok_or_else(|| "expected a time above 0 with its unit, such as 50ms, 2s or 1m".into())
 }
 
+/// Commands pass times to their child processes in milliseconds, so a fraction of one is refused instead of rounded.
 fn time(text: &str) -> Option<Duration> {
-    let (count, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
-    let count: u64 = count.parse().ok()?;
-    match unit {
-        "ms" => Some(Duration::from_millis(count)),
-        "s" => Some(Duration::from_secs(count)),
-        "m" => count.checked_mul(60).map(Duration::from_secs),
-        _ => None,
-    }
+    heardof_net::cluster::duration(text).filter(|time| time.subsec_nanos().is_multiple_of(1_000_000))
 }
 
 /// `500MB` or `8GB`, in bytes; not 0. A megabyte has 2^20 bytes.
@@ -131,7 +125,7 @@ mod tests {
         refused(seed, &["", "x", "-1"]);
         refused(probability, &["", "x", "1", "-0.1", "nan"]);
         refused(transport, &["", "UDP", "smoke"]);
-        refused(duration, &["", "50", "ms", "5h", "-1s", "0ms"]);
+        refused(duration, &["", "50", "ms", "5h", "-1s", "0ms", "100us"]);
         refused(bytes, &["", "500", "0MB", "GB", "99999999999999GB"]);
         refused(kill, &["", "2", "x@1s", "2@", "2@50"]);
     }
