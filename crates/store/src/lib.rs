@@ -1,8 +1,6 @@
 //! A replicated key-value store for Redis clients: a state machine ([`Store`]) and a protocol ([`Resp`]) on [`heardof_log`].
 
-mod config;
 mod encoding;
-mod lines;
 mod program;
 pub mod resp;
 pub mod store;

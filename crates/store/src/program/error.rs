@@ -1,0 +1,35 @@
+//! Why the program exits with code 2.
+
+use heardof_log::Address;
+use heardof_net::NetError;
+use std::io;
+use std::path::PathBuf;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{0} is missing; --help shows an example")]
+    Missing(&'static str),
+    #[error("{option} {value}: expected {expected}")]
+    Value { option: &'static str, value: String, expected: String },
+    /// `problem` begins with the value.
+    #[error("{option} {problem}")]
+    Address { option: &'static str, problem: String },
+    #[error("--peers, --clients: {0}")]
+    Replicas(String),
+    #[error("{option}: expected {expected}")]
+    Combination { option: &'static str, expected: &'static str },
+    #[error("{}: {source}", path.display())]
+    ReadConfig { path: PathBuf, source: io::Error },
+    #[error("{}:{line}: {problem}", path.display())]
+    ParseConfig { path: PathBuf, line: usize, problem: String },
+    #[error("--password {path}: {source}")]
+    ReadPassword { path: String, source: io::Error },
+    #[error("--password: expected a password in the file, found nothing")]
+    EmptyPassword,
+    #[error("cannot install a signal handler: {0}")]
+    Signal(io::Error),
+    #[error("{address}: {source}")]
+    Request { address: Address, source: io::Error },
+    #[error(transparent)]
+    Replica(#[from] NetError),
+}

@@ -1,0 +1,102 @@
+use super::*;
+
+/// The task in one line, or the message. `TWO` and `ONE` stand for the address lists of so many replicas, and `FILE` for the example
+/// of a configuration file.
+fn outcome(line: &str) -> String {
+    let expand = |word| match word {
+        "TWO" => vec!["--peers", "a=db1:1,db2:1", "--clients", "db1:2,db2:2"],
+        "ONE" => vec!["--peers", "db3:1", "--clients", "db3:2"],
+        "FILE" => vec!["deploy/heardof-store.toml"],
+        "''" => vec![""],
+        word => vec![word],
+    };
+    let arguments: Vec<OsString> = line.split_whitespace().flat_map(expand).map(Into::into).collect();
+    let replica = |config: &Config| {
+        let Config { me, peer_addresses, storage, timeout, compare_every, .. } = config;
+        format!("{me} of {} in {storage:?}, {timeout:?}, {compare_every:?}", peer_addresses.len())
+    };
+    match Options::read(&arguments).map(Options::task) {
+        Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => format!("serve {}", replica(&config)),
+        Ok(Ok(Task::Serve { config, start: Start::Join(at), .. })) => format!("join {at} as {}", replica(&config)),
+        Ok(Ok(Task::Serve { config, start: Start::Learner(at), .. })) => format!("follow {at} as {}", replica(&config)),
+        Ok(Ok(Task::Request { address, request, .. })) => format!("{request:?} at {address}"),
+        Ok(Ok(Task::Recover { config, .. })) => format!("recover {}", replica(&config)),
+        Ok(Ok(Task::Certify { folder, replicas })) => format!("certify {} in {folder}", replicas.peer_addresses.len()),
+        Ok(Err(error)) => format!("error: {error}"),
+        Err(error) => error.to_string(),
+    }
+}
+
+#[track_caller]
+fn begin_with(cases: &[(&str, &str)]) {
+    for (line, expected) in cases {
+        let outcome = outcome(line);
+        assert!(outcome.starts_with(expected), "{line}\nexpected: {expected}\nfound: {outcome}");
+    }
+}
+
+#[test]
+fn command_lines_of_earlier_releases_keep_their_meaning() {
+    begin_with(&[
+        ("--id 1 TWO", "serve 1 of 2 in None, 50ms, 300s"),
+        ("--compare 0 --timeout 200 --storage data TWO --id +1", "serve 1 of 2 in Some(\"data\"), 200ms, 0ns"),
+        ("--id none --timeout long --id 0 ONE TWO --timeout 7", "serve 0 of 2 in None, 7ms"),
+        ("--id 0 TWO --storage -data", "serve 0 of 2 in Some(\"-data\")"),
+        ("--id 0 TWO --storage --version", "serve 0 of 2 in Some(\"--version\")"),
+        ("--storage -- --id 0 TWO", "serve 0 of 2 in Some(\"--\")"),
+        ("--storage '' --id 0 TWO", "serve 0 of 2 in Some(\"\")"),
+        ("--id 0 TWO --remove a", "serve 0 of 2"),
+        ("--config FILE", "serve 0 of 3 in Some(\"deploy/data\"), 50ms, 300s"),
+        ("--id 2 --storage here --config none --config FILE --compare 9", "serve 2 of 3 in Some(\"here\"), 50ms, 9s"),
+        ("--join db1:2 ONE --storage data --id 7", "join db1:2 as 0 of 1 in Some(\"data\")"),
+        ("--config FILE --join db1:2 ONE", "join db1:2 as 0 of 1 in Some(\"deploy/data\")"),
+        ("--follow db1:2 ONE", "follow db1:2 as 0 of 1 in None"),
+        ("--members db1:2", "Members at db1:2"),
+        ("--storage /data --id none --timeout long --recover data --join none --members db1:2", "Members at db1:2"),
+        ("--remove a --members db1:2 --remove b", "Remove { name: \"b\" } at db1:2"),
+        ("--config FILE --id 2 --recover other", "recover 2 of 3 in Some(\"other\")"),
+        ("--certify keys TWO", "certify 2 in keys"),
+        ("--members none --password none --recover data --certify keys --config FILE", "certify 3 in keys"),
+    ]);
+}
+
+#[test]
+fn errors_name_the_option_and_what_was_expected() {
+    begin_with(&[
+        ("--colour red", "error: --colour: expected one of --id, --peers, --clients, "),
+        ("--id 0 TWO extra", "error: extra: expected one of --id, "),
+        ("TWO --id", "error: --id: expected a value after it; --help shows an example"),
+        ("TWO", "error: --id is missing"),
+        ("--id 0", "error: --peers is missing"),
+        ("--id 2 TWO", "error: --id 2: expected 0 to 1"),
+        ("--id -1 TWO", "error: --id -1: expected 0 to 1"),
+        ("--id 0 TWO --clients db1:2", "error: --peers, --clients: expected as many client addresses"),
+        ("--id 0 TWO --timeout 1.5", "error: --timeout 1.5: expected milliseconds"),
+        ("--id 0 TWO --compare often", "error: --compare often: expected seconds"),
+        ("--id 0 TWO --password none", "error: --password none: "),
+        ("--config none", "error: none: "),
+        ("--members here", "error: --members here: expected an address"),
+        ("--join db1:2 ONE", "error: --join: expected one address"),
+        ("--join db1:2 TWO --storage data", "error: --join: expected one address"),
+        ("--follow db1:2 ONE --storage data", "error: --follow: expected one address"),
+        ("--follow db1:2 --join db1:2 ONE", "error: --follow: expected one address"),
+    ]);
+    assert!(outcome("--storge data").contains("; the most similar is --storage;"));
+}
+
+#[test]
+fn help_wins_at_any_position() {
+    for line in ["", "-h", "--help", "--colour --help", "--storage -h", "--id 0 TWO --help"] {
+        let help = outcome(line);
+        assert!(help.starts_with("One replica of a key-value store") && help.contains("redis-cli -p 6381"), "{line}: {help}");
+    }
+}
+
+#[test]
+fn conventional_forms_are_accepted() {
+    begin_with(&[
+        ("--version", concat!("heardof-store ", env!("CARGO_PKG_VERSION"))),
+        ("--id=1 --peers=a=db1:1,b=db2:1 --clients=db1:2,db2:2", "serve 1 of 2"),
+        ("--id 0 TWO --timeout 2s --compare=5m", "serve 0 of 2 in None, 2s, 300s"),
+    ]);
+}

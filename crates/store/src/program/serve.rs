@@ -1,0 +1,44 @@
+//! Runs a replica with the signals and the event log of a service.
+
+use super::error::Error;
+use super::lines::Lines;
+use crate::{Resp, Store};
+use heardof_log::{Builder, Config, Event, Start, events};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use std::ffi::c_int;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Returns when the replica is stopped by a signal, is removed, or fails.
+pub fn serve(config: Config, start: Start) -> Result<(), Error> {
+    let stop = flag_of(&[SIGTERM, SIGINT])?;
+    let lines = Arc::new(Lines::to(std::io::stdout()));
+    let log = {
+        let lines = lines.clone();
+        move |event: &Event| lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
+    };
+    log(&start_event(&config));
+    let protocol = Resp(config.secret.clone());
+    let builder = Builder::new(config).start(start).on_event(log.clone()).stop_when(move || stop.load(Ordering::Relaxed));
+    let served = builder.run(Store::default(), protocol);
+    if served.is_ok() {
+        log(&Event::info("ended"));
+    }
+    lines.end();
+    Ok(served.map(drop)?)
+}
+
+/// A flag that each of these signals sets.
+fn flag_of(signals: &[c_int]) -> Result<Arc<AtomicBool>, Error> {
+    let flag = Arc::<AtomicBool>::default();
+    for signal in signals {
+        signal_hook::flag::register(*signal, flag.clone()).map_err(Error::Signal)?;
+    }
+    Ok(flag)
+}
+
+fn start_event(config: &Config) -> Event {
+    let Config { me, peer_addresses, client_addresses, storage, certificates, .. } = config;
+    let event = Event::info("starts").with("clients", &client_addresses[*me]).with("peers", &peer_addresses[*me]);
+    event.with("replicas", peer_addresses.len()).with("disk", storage.is_some()).with("tls", certificates.is_some())
+}

@@ -1,0 +1,104 @@
+//! The options that describe a replica, such as `--id 0`. The configuration file has a key for each.
+//!
+//! A value is parsed when a command uses it. So one set of options, in a file or in the entry point of a container, serves all commands.
+
+use super::error::Error;
+use super::text_file::read_text;
+use heardof_log::{Address, Config, Start};
+use std::path::Path;
+use std::time::Duration;
+
+#[derive(clap::Args, Clone, Default, PartialEq, Eq, Debug)]
+#[command(next_help_heading = "The replica")]
+pub struct Settings {
+    /// The index of this replica in the address lists, from 0
+    #[arg(long, value_name = "NUMBER")]
+    pub id: Option<String>,
+    /// The addresses for traffic between replicas: HOST:PORT, or NAME=HOST:PORT for a replica that may move.
+    /// A replica without a name is named by its address, so OLD=NEW moves it
+    #[arg(long, value_name = "ADDRESS,..", verbatim_doc_comment)]
+    pub peers: Option<String>,
+    /// The addresses at which the replicas accept clients
+    #[arg(long, value_name = "ADDRESS,..")]
+    pub clients: Option<String>,
+    /// The folder for this replica's journals and snapshots
+    #[arg(long, value_name = "FOLDER")]
+    pub storage: Option<String>,
+    /// A file with the password with which clients (AUTH) and replicas authenticate
+    #[arg(long, value_name = "FILE")]
+    pub password: Option<String>,
+    /// A folder with certificates: all connections are secured (TLS 1.3)
+    #[arg(long, value_name = "FOLDER")]
+    pub certificates: Option<String>,
+    /// How long to wait for a silent leader: milliseconds, or a time such as 2s [default: 50]
+    #[arg(long, value_name = "MILLISECONDS")]
+    pub timeout: Option<String>,
+    /// How often the replicas compare their states: seconds, or a time such as 5m; 0: never [default: 300]
+    #[arg(long, value_name = "SECONDS")]
+    pub compare: Option<String>,
+}
+
+impl Settings {
+    /// Takes the values that are not set from `defaults`.
+    pub fn or(self, defaults: Settings) -> Settings {
+        Settings {
+            id: self.id.or(defaults.id),
+            peers: self.peers.or(defaults.peers),
+            clients: self.clients.or(defaults.clients),
+            storage: self.storage.or(defaults.storage),
+            password: self.password.or(defaults.password),
+            certificates: self.certificates.or(defaults.certificates),
+            timeout: self.timeout.or(defaults.timeout),
+            compare: self.compare.or(defaults.compare),
+        }
+    }
+
+    /// The address lists alone.
+    pub fn replicas(&self) -> Result<Config, Error> {
+        Config::parse(0, required("--peers", &self.peers)?, required("--clients", &self.clients)?).map_err(Error::Replicas)
+    }
+
+    /// The configuration of this replica. One that joins or follows lists only itself, so it ignores `--id`.
+    pub fn replica(&self, start: &Start) -> Result<Config, Error> {
+        let defaults = self.replicas()?;
+        let count = defaults.peer_addresses.len();
+        let id = if *start == Start::Member { required("--id", &self.id)? } else { "0" };
+        let out_of_range = || Error::Value { option: "--id", value: id.into(), expected: format!("0 to {}", count - 1) };
+        Ok(Config {
+            me: id.parse().ok().filter(|me| *me < count).ok_or_else(out_of_range)?,
+            timeout: duration("--timeout", &self.timeout, ("milliseconds", Duration::from_millis))?.unwrap_or(defaults.timeout),
+            compare_every: duration("--compare", &self.compare, ("seconds", Duration::from_secs))?.unwrap_or(defaults.compare_every),
+            storage: self.storage.as_ref().map(Into::into),
+            secret: self.secret()?,
+            certificates: self.certificates.as_ref().map(Into::into),
+            ..defaults
+        })
+    }
+
+    /// The content of the password file; empty without one.
+    pub fn secret(&self) -> Result<String, Error> {
+        let Some(path) = &self.password else { return Ok(String::new()) };
+        let text = read_text(Path::new(path)).map_err(|source| Error::ReadPassword { path: path.clone(), source })?;
+        match text.trim() {
+            "" => Err(Error::EmptyPassword),
+            password => Ok(password.into()),
+        }
+    }
+}
+
+pub fn required<'a>(option: &'static str, value: &'a Option<String>) -> Result<&'a str, Error> {
+    value.as_deref().ok_or(Error::Missing(option))
+}
+
+pub fn address(option: &'static str, value: &Option<String>) -> Result<Option<Address>, Error> {
+    value.as_ref().map(|address| address.parse().map_err(|problem| Error::Address { option, problem })).transpose()
+}
+
+/// The name of the unit that a bare number has, and the conversion from it.
+type DefaultUnit = (&'static str, fn(u64) -> Duration);
+
+fn duration(option: &'static str, value: &Option<String>, (unit, from_number): DefaultUnit) -> Result<Option<Duration>, Error> {
+    let Some(text) = value else { return Ok(None) };
+    let time = text.parse().map(from_number).ok().or_else(|| heardof_net::cluster::duration(text));
+    time.map(Some).ok_or_else(|| Error::Value { option, value: text.clone(), expected: format!("{unit}, or a time such as 200ms or 5m") })
+}
