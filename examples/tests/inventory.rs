@@ -4,7 +4,7 @@ mod http;
 
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use http::{PATIENCE, Servers, ask, await_start, now};
+use http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -98,13 +98,14 @@ fn killing_the_leader_loses_nothing() {
                 })
             })
             .collect();
+        let stop = Stop(&stop);
         // The first one leads a new log. It is killed once it has answered under load.
         let until = now() + PATIENCE;
         while ask(http[0], "GET", "/item1", "").is_none_or(|(_, count)| count == "0") {
             assert!(now() < until, "clients add to the stock");
         }
         servers.0[0].kill().expect("it runs");
-        stop.store(true, Relaxed);
+        drop(stop);
         clients.into_iter().flat_map(|client| client.join().expect("a history")).collect()
     });
     let answered = history.iter().filter(|operation| operation.returned.is_some()).count();

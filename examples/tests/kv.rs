@@ -5,7 +5,7 @@ mod http;
 
 use heardof_linear::{Object, Operation, broken};
 use heardof_net::reserve_addresses;
-use http::{PATIENCE, Servers, ask, await_start, now};
+use http::{PATIENCE, Servers, Stop, ask, await_start, now};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -71,15 +71,6 @@ fn client(http: &[SocketAddr], me: u64, start: Instant, stop: &AtomicBool) -> Ve
         history.extend(Some(operation).filter(|operation| !has_failed || operation.input != Request::Get));
     }
     history
-}
-
-/// Stops the clients, also if the test fails.
-struct Stop<'a>(&'a AtomicBool);
-
-impl Drop for Stop<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Relaxed);
-    }
 }
 
 #[test]

@@ -107,7 +107,15 @@ const ARROWS: [(&str, &[&str]); 27] = [
 const AT_HOME: [(&str, &[&str], &str); 7] = [
     (
         "TcpListener",
-        &["crates/net/", "examples/inventory/", "examples/kv/", "crates/cli/template/", "crates/log/examples/", "crates/runtime/examples/"],
+        &[
+            "crates/net/",
+            "examples/inventory/",
+            "examples/kv/",
+            "examples/sqlite/",
+            "crates/cli/template/",
+            "crates/log/examples/",
+            "crates/runtime/examples/",
+        ],
         "only net opens sockets",
     ),
     ("TcpStream", &["crates/net/", "crates/cli/template/", "crates/log/examples/", "crates/runtime/examples/"], "only net opens sockets"),
@@ -159,6 +167,7 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
         "../examples",
         "../examples/token",
         "../examples/inventory",
+        "../examples/sqlite",
         "../fuzz",
     ]) {
         let manifest = root.join("crates").join(folder).join("Cargo.toml");
