@@ -41,6 +41,11 @@ impl Address {
         }
     }
 
+    /// The name of the service, if the port is shared.
+    pub fn service(&self) -> Option<&str> {
+        self.service.as_deref()
+    }
+
     /// Whether it is `0.0.0.0` or `::`, at which a process can listen and no other machine can call it.
     pub fn is_unspecified(&self) -> bool {
         matches!(self.host, Host::Ip(address) if address.ip().is_unspecified())

@@ -49,6 +49,22 @@ pub fn ask_at(
     patience: Duration,
     is_whole: impl Fn(&[u8]) -> bool,
 ) -> io::Result<Vec<u8>> {
+    let mut stream = ask_for_stream(address, access, question, patience)?;
+    let (mut answer, mut part) = (vec![], [0; 4096]);
+    while !is_whole(&answer) {
+        match stream.read(&mut part)? {
+            0 => return Err(io::ErrorKind::UnexpectedEof.into()),
+            count => answer.extend_from_slice(&part[..count]),
+        }
+    }
+    Ok(answer)
+}
+
+/// Like [`ask_at`], for an answer that is read while it arrives. A read fails if nothing arrives for `patience`.
+///
+/// # Errors
+/// If the host is unknown, or the connection fails.
+pub fn ask_for_stream(address: &Address, access: Option<&Access>, question: &[u8], patience: Duration) -> io::Result<Box<dyn Read + Send>> {
     let mut socket = Err(io::ErrorKind::NotFound.into());
     for address in address.resolve()? {
         socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
@@ -60,24 +76,17 @@ pub fn ask_at(
     socket.set_read_timeout(Some(patience))?;
     socket.set_write_timeout(Some(patience))?;
     match access {
-        None => converse(socket, question, is_whole),
+        None => send(socket, question),
         Some(Access(config)) => {
             let name = ServerName::try_from(address.host()).map_err(io::Error::other)?;
             let session = ClientConnection::new(config.clone(), name).map_err(io::Error::other)?;
-            converse(StreamOwned::new(session, socket), question, is_whole)
+            send(StreamOwned::new(session, socket), question)
         }
     }
 }
 
-fn converse(mut stream: impl Read + Write, question: &[u8], is_whole: impl Fn(&[u8]) -> bool) -> io::Result<Vec<u8>> {
+fn send(mut stream: impl Read + Write + Send + 'static, question: &[u8]) -> io::Result<Box<dyn Read + Send>> {
     stream.write_all(question)?;
     stream.flush()?;
-    let (mut answer, mut part) = (vec![], [0; 4096]);
-    while !is_whole(&answer) {
-        match stream.read(&mut part)? {
-            0 => return Err(io::ErrorKind::UnexpectedEof.into()),
-            count => answer.extend_from_slice(&part[..count]),
-        }
-    }
-    Ok(answer)
+    Ok(Box::new(stream))
 }

@@ -14,7 +14,7 @@ use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{Disk, Opened, Truncation};
 use crate::refused::Losses;
 use crate::refused::{Greeting, Refusals, Refused};
-use crate::tls::Tls;
+use crate::tls::{Certificates, Tls};
 use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
 use heardof_core::Pid;
@@ -118,6 +118,7 @@ pub(crate) struct Identity {
     pub(crate) greeting: Greeting,
     /// How many of its peers may lie.
     pub(crate) liars: usize,
+    pub(crate) certificates: Certificates,
 }
 
 impl Identity {
@@ -140,7 +141,7 @@ impl Identity {
         let keys = crate::keys::digest::<P>(cluster)?.map(|digest| format!(" and signers.pem {digest:016x}"));
         let parameters = format!("{}{}", parameters.to_datum(), keys.unwrap_or_default());
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
-        Ok(Identity { header: header(cluster, me, fingerprint, &parameters), greeting, liars })
+        Ok(Identity { header: header(cluster, me, fingerprint, &parameters), greeting, liars, certificates: Certificates::default() })
     }
 }
 
@@ -202,7 +203,7 @@ impl Host {
             .unzip();
         let loss = Loss::new(cluster.loss, !seed);
         let hello = wire::hello(header, &greeting.bytes());
-        let transport = Transport::open(cluster, header.sender, &hello)?;
+        let transport = Transport::open(cluster, header.sender, &hello, &identity.certificates)?;
         let refusals = Refusals::new(*header, greeting.clone(), &cluster.addresses);
         Ok((
             Host {
@@ -225,7 +226,7 @@ impl Host {
 
     /// Lets clients in at this address, if there is one; secured if the connections of the processes are.
     pub(crate) fn clients(&self, cluster: &Cluster, me: Pid, address: Option<&Address>) -> Result<Clients, NetError> {
-        let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me)).transpose()?;
+        let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me, &self.identity.certificates)).transpose()?;
         let registry = self.transport.registry().try_clone().map_err(NetError::Network)?;
         let mut clients = Clients::new(registry, tls);
         clients.bind(me, address).map(|()| clients)

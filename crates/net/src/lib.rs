@@ -38,7 +38,7 @@ mod transport;
 mod udp;
 
 pub use address::{Address, Endpoint};
-pub use ask::{Access, ask, ask_at};
+pub use ask::{Access, ask, ask_at, ask_for_stream};
 pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
@@ -57,7 +57,7 @@ pub use random::random_seed;
 pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 pub use thread::{Scheduler, SharedThread};
-pub use tls::{AUTHORITY, certificate_files, certificate_name};
+pub use tls::{AUTHORITY, Certificates, certificate_files, certificate_name};
 
 #[deprecated(note = "renamed to `Workload`")]
 #[doc(hidden)]

@@ -10,7 +10,7 @@
 
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile, nanos};
-use crate::{Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
+use crate::{Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler};
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::Header;
@@ -81,6 +81,8 @@ pub struct Extensions {
     pub checks_amnesia: bool,
     /// The opposite of [`Config::passes_on`].
     pub withholds_outputs: bool,
+    /// With a clone of these, the service can [reload](Certificates::reload) the certificates of its node.
+    pub certificates: Certificates,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -213,8 +215,9 @@ fn open<P: Process>(
     options: &ServeOptions,
     service: &mut impl Service<P>,
 ) -> Result<(Host, Node<P>), NetError> {
-    let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
+    let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
     let extensions = service.extensions();
+    identity.certificates = extensions.certificates;
     let timing = Timing {
         round_timeout: nanos(cluster.round_timeout),
         grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),

@@ -16,20 +16,21 @@ use crate::refused::Why;
 use crate::{Cluster, NetError};
 use heardof_core::Pid;
 use mio::net::TcpStream;
-use rustls::client::{Resumption, verify_server_name};
+use rustls::client::danger::ServerCertVerifier;
+use rustls::client::{Resumption, WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::{self, PemObject};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
     AlertDescription, CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig, ServerConnection,
 };
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::fs;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::Shutdown;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The certificate of the authority, in the folder of the cluster's certificates.
 pub const AUTHORITY: &str = "ca.pem";
@@ -53,15 +54,41 @@ pub(crate) fn files_of(folder: &Path, name: &str) -> (PathBuf, PathBuf) {
     (folder.join(format!("{short}.pem")), folder.join(format!("{short}.key")))
 }
 
-/// What a process needs to secure its connections.
+/// The certificates of a process, which can be replaced while it runs. Clones share them.
+///
+/// The first node that [gets](crate::Extensions::certificates) them reads the files. Later nodes use what is in memory.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct Certificates(Arc<Mutex<Option<Loaded>>>);
+
 #[derive(Clone)]
-pub(crate) struct Tls {
+struct Loaded {
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
     /// For clients: they need no certificate.
     for_clients: Arc<ServerConfig>,
-    /// By process.
-    names: Arc<[ServerName<'static>]>,
+    source: Source,
+}
+
+/// Where the certificates of a process are, and which names its cluster has.
+#[derive(Clone)]
+struct Source {
+    authority: PathBuf,
+    certificate: PathBuf,
+    key: PathBuf,
+    me: Pid,
+    names: Names,
+}
+
+/// The names in the certificates, by process.
+#[derive(Clone)]
+struct Names(Arc<[ServerName<'static>]>);
+
+/// What a process needs to secure its connections.
+#[derive(Clone)]
+pub(crate) struct Tls {
+    certificates: Certificates,
+    names: Names,
 }
 
 /// The files that a process reads.
@@ -71,12 +98,56 @@ struct Credentials {
     key: PrivateKeyDer<'static>,
 }
 
+impl Certificates {
+    /// Reads the files again. New connections use them, and open ones stay. Returns false if no node has used TLS with these.
+    ///
+    /// # Errors
+    /// If a file is missing or unreadable, or the certificate does not fit the key, the authority, this process or the present time. The
+    /// earlier certificates then stay in use.
+    pub fn reload(&self) -> Result<bool, NetError> {
+        let Some(source) = self.lock().as_ref().map(|loaded| loaded.source.clone()) else { return Ok(false) };
+        let (loaded, credentials) = source.load()?;
+        credentials.verify(&source.names.0[source.me.index()]).map_err(|why| source.error(&why))?;
+        *self.lock() = Some(loaded);
+        Ok(true)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Loaded>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl fmt::Debug for Certificates {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Certificates").field(&self.lock().as_ref().map(|loaded| &loaded.source.certificate)).finish()
+    }
+}
+
+impl Source {
+    fn error(&self, why: &dyn Display) -> NetError {
+        NetError::Certificate { path: self.certificate.clone(), why: why.to_string() }
+    }
+
+    fn load(&self) -> Result<(Loaded, Credentials), NetError> {
+        let credentials = Credentials::read(&self.authority, &self.certificate, &self.key)?;
+        let client = credentials.client().map_err(|error| self.error(&error))?.into();
+        let server = |anybody| credentials.server(anybody).map(Arc::new).map_err(|error| self.error(&error));
+        let loaded = Loaded { client, server: server(false)?, for_clients: server(true)?, source: self.clone() };
+        // Report a wrong certificate now, before every peer refuses it.
+        match self.names.holder(&credentials.chain[0]) {
+            Ok(holder) if holder == self.me => Ok((loaded, credentials)),
+            Ok(holder) => Err(self.error(&format!("expected the certificate of {}, found that of {holder}", self.me))),
+            Err(why) => Err(self.error(&format!("a certificate {why}"))),
+        }
+    }
+}
+
 impl Tls {
-    /// Reads what is needed.
+    /// Reads the files into `certificates`, unless an earlier node has.
     ///
     /// # Errors
     /// If a file is missing or no certificate, key and certificate do not fit, or the cluster's name cannot be a part of one.
-    pub(crate) fn open(cluster: &Cluster, me: Pid) -> Result<Tls, NetError> {
+    pub(crate) fn open(cluster: &Cluster, me: Pid, certificates: &Certificates) -> Result<Tls, NetError> {
         let name = |q| {
             let problem = |_| {
                 let found = &cluster.name;
@@ -84,49 +155,49 @@ impl Tls {
             };
             ServerName::try_from(certificate_name(cluster, q)).map_err(problem)
         };
-        let names = Pid::all(cluster.n()).map(name).collect::<Result<_, _>>()?;
+        let names = Names(Pid::all(cluster.n()).map(name).collect::<Result<_, _>>()?);
         let (certificate, key) = certificate_files(cluster, me);
-        let credentials = Credentials::read(&cluster.certificates.join(AUTHORITY), &certificate, &key)?;
-        let own = credentials.chain.first().expect("one was found").clone();
-        let fail = |error: &dyn Display| NetError::Certificate { path: certificate.clone(), why: error.to_string() };
-        let client = credentials.client().map_err(|e| fail(&e))?.into();
-        let [server, for_clients] = [false, true].map(|anybody| credentials.server(anybody).map(Arc::new));
-        let tls = Tls { client, server: server.map_err(|e| fail(&e))?, for_clients: for_clients.map_err(|e| fail(&e))?, names };
-        // Report a wrong certificate now, before every peer refuses it.
-        match tls.holder(&own) {
-            Ok(holder) if holder == me => Ok(tls),
-            Ok(holder) => Err(fail(&format!("expected the certificate of {me}, found that of {holder}"))),
-            Err(why) => Err(fail(&format!("a certificate {why}"))),
+        let source = Source { authority: cluster.certificates.join(AUTHORITY), certificate, key, me, names: names.clone() };
+        match &mut *certificates.lock() {
+            Some(loaded) if loaded.source.certificate == source.certificate => loaded.source = source,
+            other => *other = Some(source.load()?.0),
         }
+        Ok(Tls { certificates: certificates.clone(), names })
+    }
+
+    fn current<T>(&self, part: impl FnOnce(&Loaded) -> &Arc<T>) -> Arc<T> {
+        part(self.certificates.lock().as_ref().expect("`open` has loaded them")).clone()
     }
 
     /// A connection to process `to`.
     pub(crate) fn connect(&self, socket: TcpStream, to: Pid) -> Secured {
-        let name = self.names[to.index()].clone();
-        let session = ClientConnection::new(self.client.clone(), name).expect("a configuration with TLS 1.3 has what a connection needs");
-        Secured::new(self, socket, session.into())
+        let session = ClientConnection::new(self.current(|loaded| &loaded.client), self.names.0[to.index()].clone());
+        Secured::new(self, socket, session.expect("a configuration with TLS 1.3 has what a connection needs").into())
     }
 
     /// Secures a connection accepted from a peer.
     pub(crate) fn accept(&self, socket: TcpStream) -> Secured {
-        let session = ServerConnection::new(self.server.clone()).expect("a configuration with TLS 1.3 has what a connection needs");
-        Secured::new(self, socket, session.into())
+        let session = ServerConnection::new(self.current(|loaded| &loaded.server));
+        Secured::new(self, socket, session.expect("a configuration with TLS 1.3 has what a connection needs").into())
     }
 
     /// The same, of a client.
     pub(crate) fn let_in(&self, socket: TcpStream) -> Secured {
-        let session = ServerConnection::new(self.for_clients.clone()).expect("a configuration with TLS 1.3 has what a connection needs");
+        let session = ServerConnection::new(self.current(|loaded| &loaded.for_clients));
+        let session = session.expect("a configuration with TLS 1.3 has what a connection needs");
         Secured { anybody: true, ..Secured::new(self, socket, session.into()) }
     }
+}
 
+impl Names {
     /// The one process that a certificate is for, or a description of the mismatch.
     fn holder(&self, certificate: &CertificateDer<'_>) -> Result<Pid, String> {
         let parsed = ParsedCertificate::try_from(certificate).map_err(|error| error.to_string())?;
-        let is_for = |q: &Pid| verify_server_name(&parsed, &self.names[q.index()]).is_ok();
-        let holders: Vec<Pid> = Pid::all(self.names.len()).filter(is_for).collect();
+        let is_for = |q: &Pid| verify_server_name(&parsed, &self.0[q.index()]).is_ok();
+        let holders: Vec<Pid> = Pid::all(self.0.len()).filter(is_for).collect();
         match holders[..] {
             [holder] => Ok(holder),
-            [] => Err(format!("for no process of this cluster: expected a name such as {}", self.names[0].to_str())),
+            [] => Err(format!("for no process of this cluster: expected a name such as {}", self.0[0].to_str())),
             [p, q, ..] => Err(format!("for {p} and {q}: expected one for a single process")),
         }
     }
@@ -157,6 +228,21 @@ impl Credentials {
         let mut server = server.with_client_cert_verifier(verifier).with_single_cert(self.chain.clone(), self.key.clone_key())?;
         server.send_tls13_tickets = 0;
         Ok(server)
+    }
+
+    /// Checks the certificate as a peer with the same authority does, whichever of the two calls.
+    fn verify(&self, name: &ServerName<'_>) -> Result<(), Box<dyn std::error::Error>> {
+        let (own, intermediates, now) = (&self.chain[0], &self.chain[1..], UnixTime::now());
+        let caller = WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
+        let callee = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider()).build()?;
+        match caller.verify_server_cert(own, intermediates, name, &[], now).and(callee.verify_client_cert(own, intermediates, now)) {
+            Ok(_) => Ok(()),
+            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature)) => {
+                Err(format!("it is not signed by the authority in {AUTHORITY}").into())
+            }
+            Err(rustls::Error::InvalidCertificate(error)) => Err(error.to_string().into()),
+            Err(error) => Err(error.into()),
+        }
     }
 
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
@@ -216,7 +302,7 @@ pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetE
 pub(crate) struct Secured {
     socket: TcpStream,
     session: Connection,
-    tls: Tls,
+    names: Names,
     /// The caller needs no certificate.
     anybody: bool,
     holder: Option<Pid>,
@@ -236,7 +322,7 @@ enum End {
 
 impl Secured {
     fn new(tls: &Tls, socket: TcpStream, session: Connection) -> Secured {
-        Secured { socket, session, tls: tls.clone(), anybody: false, holder: None, taken: 0, end: End::Open }
+        Secured { socket, session, names: tls.names.clone(), anybody: false, holder: None, taken: 0, end: End::Open }
     }
 
     pub(crate) fn holder(&self) -> Option<Pid> {
@@ -293,7 +379,7 @@ impl Secured {
             && !self.session.is_handshaking()
             && let Some(certificate) = self.session.peer_certificates().and_then(<[_]>::first)
         {
-            match self.tls.holder(certificate) {
+            match self.names.holder(certificate) {
                 Ok(holder) => self.holder = Some(holder),
                 Err(why) => return Err(self.refuse(Why::Certificate { why: format!("its certificate is {why}") })),
             }
@@ -385,17 +471,17 @@ mod tests {
         let mut cluster = Cluster::local("demo.test", TransportKind::Tls, (1..4).map(|port| ([127, 0, 0, 1], port).into()).collect());
         cluster.certificates = std::env::temp_dir().join(format!("heardof-holder-{}", std::process::id()));
         make_certificates(&cluster).expect("made");
-        let tls = Tls::open(&cluster, Pid::new(1)).expect("what was made can be read");
+        let tls = Tls::open(&cluster, Pid::new(1), &Default::default()).expect("what was made can be read");
         let again = make_certificates(&cluster).expect_err("they are there").to_string();
         assert!(again.ends_with("ca.pem: the file exists and was not overwritten"), "{again}");
         let [(c0, k0), (c1, k1)] = [0, 1].map(|k| certificate_files(&cluster, Pid::new(k)));
         std::fs::copy(&c1, &c0).and_then(|_| std::fs::copy(k1, k0)).expect("copied");
-        let swapped = Tls::open(&cluster, Pid::new(0)).err().expect("of another process").to_string();
+        let swapped = Tls::open(&cluster, Pid::new(0), &Default::default()).err().expect("of another process").to_string();
         assert_eq!(swapped, format!("{}: expected the certificate of p0, found that of p1", c0.display()));
         std::fs::remove_dir_all(&cluster.certificates).expect("removed");
         let holder = |names: &[&str]| {
             let names: Vec<String> = names.iter().map(|name| name.to_string()).collect();
-            tls.holder(generate_simple_self_signed(names).expect("made").cert.der())
+            tls.names.holder(generate_simple_self_signed(names).expect("made").cert.der())
         };
         assert_eq!(holder(&["p2.demo.test", "mail.example.org"]), Ok(Pid::new(2)));
         let several = Err("for p0 and p1: expected one for a single process".to_string());
@@ -409,7 +495,7 @@ mod tests {
         let addresses = vec![([127, 0, 0, 1], 1).into()];
         let refused = |name: &str| {
             let cluster = Cluster::local(name, TransportKind::Tls, addresses.clone());
-            Tls::open(&cluster, Pid::new(0)).err().expect("refused").to_string()
+            Tls::open(&cluster, Pid::new(0), &Default::default()).err().expect("refused").to_string()
         };
         assert!(refused("a b").contains("with TLS, expected a cluster name of letters, digits, `-` and `.`, found \"a b\""));
         assert!(refused("demo").starts_with("certificates/ca.pem: "));

@@ -7,7 +7,7 @@ use crate::clock::now;
 use crate::listener::Listener;
 use crate::refused::Losses;
 use crate::tcp::Tcp;
-use crate::tls::Tls;
+use crate::tls::{Certificates, Tls};
 use crate::udp::Udp;
 use crate::{Cluster, NetError, TransportKind};
 use heardof_core::Pid;
@@ -33,14 +33,14 @@ pub(crate) struct Transport {
 
 impl Transport {
     /// Listens at the own address. `hello` is the frame that a connection starts with.
-    pub(crate) fn open(cluster: &Cluster, me: Pid, hello: &[u8]) -> Result<Transport, NetError> {
+    pub(crate) fn open(cluster: &Cluster, me: Pid, hello: &[u8], certificates: &Certificates) -> Result<Transport, NetError> {
         let listen = |error| NetError::Listen { me, address: cluster.addresses[me.index()], error };
         let poll = Poll::new().map_err(NetError::Network)?;
         let registry = poll.registry().try_clone().map_err(NetError::Network)?;
         let link = match cluster.transport {
             TransportKind::Udp => Link::Udp(Udp::open(&cluster.addresses, me, &registry).map_err(listen)?),
             TransportKind::Tcp | TransportKind::Tls => {
-                let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me)).transpose()?;
+                let tls = (cluster.transport == TransportKind::Tls).then(|| Tls::open(cluster, me, certificates)).transpose()?;
                 let own = cluster.endpoint(me).address().unwrap_or_else(|| cluster.addresses[me.index()].into());
                 Link::Tcp(Tcp::open(cluster, me, Listener::bind(me, &own)?, hello, registry, tls).map_err(listen)?.into())
             }

@@ -37,7 +37,7 @@ fn what_is_said_first_is_heard() {
     let frame = |cluster, sender| wire::frame(&Header { cluster, fingerprint: 1, sender: Pid::new(sender) }, &[]);
     for speakers in [vec![0], vec![1], vec![0, 1]] {
         let cluster = Cluster::local("first", TransportKind::Tcp, reserve_addresses(2).expect("free ports").leak());
-        let open = |me| Transport::open(&cluster, Pid::new(me), &frame(1, me)).expect("it listens");
+        let open = |me| Transport::open(&cluster, Pid::new(me), &frame(1, me), &Default::default()).expect("it listens");
         let mut both = [open(0), open(1)];
         for me in &speakers {
             both[*me].send(Pid::new(1 - me), &frame(2, *me));
@@ -60,7 +60,7 @@ fn what_is_said_first_is_heard() {
 #[test]
 fn nobody_takes_the_places_of_others() {
     let cluster = Cluster::local("places", TransportKind::Tcp, reserve_addresses(3).expect("free ports").leak());
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0)).expect("it listens");
+    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
     let connect = || TcpStream::connect(cluster.addresses[0]).expect("it listens");
     // Gone before they are read: what they said and their end come at once.
     for _ in 0..3 * super::CONNECTIONS_PER_PEER + 1 {
@@ -80,7 +80,7 @@ fn who_has_gone_is_refused_by_address() {
     let mut cluster = Cluster::local("gone", TransportKind::Tls, reserve_addresses(2).expect("free ports").leak());
     cluster.certificates = std::env::temp_dir().join(format!("heardof-gone-{}", std::process::id()));
     make_certificates(&cluster).expect("made");
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0)).expect("it listens");
+    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
     std::fs::remove_dir_all(&cluster.certificates).expect("removed");
     let mut peer = TcpStream::connect(cluster.addresses[0]).expect("it listens");
     let address = peer.local_addr().expect("it is connected");
@@ -103,8 +103,8 @@ fn a_certificate_and_the_hello_have_to_agree() {
     let mut cluster = Cluster::local("agree", TransportKind::Tls, reserve_addresses(3).expect("free ports").leak());
     cluster.certificates = std::env::temp_dir().join(format!("heardof-agree-{}", std::process::id()));
     make_certificates(&cluster).expect("made");
-    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0)).expect("it listens");
-    let tls = Tls::open(&cluster, Pid::new(2)).expect("certificates are there");
+    let mut transport = Transport::open(&cluster, Pid::new(0), &hello(0), &Default::default()).expect("it listens");
+    let tls = Tls::open(&cluster, Pid::new(2), &Default::default()).expect("certificates are there");
     std::fs::remove_dir_all(&cluster.certificates).expect("removed");
     // p2 speaks as p1, then as itself.
     for (claims, expected) in [(1, vec![Why::Claims { claims: Pid::new(1) }]), (2, vec![])] {
