@@ -1,5 +1,7 @@
-//! Queries and changes the membership. Any replica accepts requests: a follower redirects to the leader. If the replicas have a secret
-//! ([`Setup::secret`](crate::Setup)), the caller must know it.
+//! Operates a cluster from outside: members, leadership, snapshots, backups and certificates. Any replica accepts requests. If the replicas
+//! have a secret ([`Setup::secret`](crate::Setup)), the caller must know it.
+
+mod operations;
 
 use crate::Location;
 use crate::config::redacted;
@@ -43,10 +45,21 @@ impl Access {
     }
 }
 
-/// One question, one answer.
-fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
+/// What a connection with this question begins with.
+fn request(access: &Access, question: &str) -> Vec<u8> {
     let mut out = hello(&access.secret);
     frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
+    out
+}
+
+/// A replica closes its connections for a moment when the members change.
+fn is_reconnecting(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::ConnectionRefused | io::ErrorKind::ConnectionReset | io::ErrorKind::UnexpectedEof)
+}
+
+/// One question, one answer.
+fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
+    let out = request(access, question);
     let length = |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
     let is_whole = |answer: &[u8]| length(answer).is_some_and(|length| answer.len() >= length);
     // The time-out of the socket does not end an answer that trickles in.
@@ -97,15 +110,11 @@ impl Admin {
         self.change(Change::Remove(crate::identity(name)))
     }
 
-    /// A replica closes its connections for a moment when the members change.
     fn read(&self, question: &str) -> io::Result<String> {
-        use io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
         let deadline = Deadline::after(PATIENCE);
         for _ in (0..RECONNECTS).take_while(|_| deadline.remaining().is_some()) {
             match ask(&self.access, &self.address, question) {
-                Err(error) if matches!(error.kind(), ConnectionRefused | ConnectionReset | UnexpectedEof) => {
-                    std::thread::park_timeout(PAUSE)
-                }
+                Err(error) if is_reconnecting(&error) => std::thread::park_timeout(PAUSE),
                 answer => return answer,
             }
         }

@@ -1,9 +1,12 @@
 //! Starts a replica with settings that a [`Config`] cannot hold.
 
+use crate::environment::Environment;
 use crate::settings::Settings;
-use crate::{Config, Error, Event, Log, Pending, Protocol, Replicated, Start, StateMachine};
+use crate::{Address, Config, Error, Event, Log, Pending, Protocol, Replicated, RestoreError, Restored, Start, StateMachine};
 use heardof_net::{NetError, Served};
+use std::convert::Infallible;
 use std::fmt;
+use std::path::Path;
 use std::sync::Arc;
 
 /// Starts a replica. Its callbacks are closures, so they can capture.
@@ -67,12 +70,53 @@ impl Builder {
         self
     }
 
+    /// Listens for peers at this address, such as `0.0.0.0:7100`. The one in the [`Config`] is then only advertised to other replicas.
+    pub fn listen_for_peers(mut self, address: Address) -> Builder {
+        self.settings.listen.peers = Some(address);
+        self
+    }
+
+    /// The same for the client address.
+    pub fn listen_for_clients(mut self, address: Address) -> Builder {
+        self.settings.listen.clients = Some(address);
+        self
+    }
+
+    /// [Reloads the certificates](Log::reload_certificates) whenever the closure returns true, for example after a signal. The replica
+    /// calls it in every turn of its loop, and reports the result as the event `certificates` or `certificates_refused`.
+    pub fn reload_certificates_when(mut self, is_due: impl Fn() -> bool + Send + Sync + 'static) -> Builder {
+        self.settings.reloads = Some(Arc::new(is_due));
+        self
+    }
+
+    /// Makes a [backup](Log::backup) the data of the only member of a new cluster, and blocks until that is durable. The configuration
+    /// lists this replica alone, with an empty data directory. Afterwards [open](Builder::open) it, and let the others [join](Log::join).
+    ///
+    /// `state` is as for the first start of a replica. A state on disk must be empty, and has the content of the backup afterwards.
+    ///
+    /// # Errors
+    /// If the backup is damaged or of another state machine, or the replica has data already.
+    pub fn restore<S: Replicated>(self, file: impl AsRef<Path>, state: S) -> Result<Restored, RestoreError> {
+        let settings = self.settings.clone();
+        let restored = crate::handle::with_machine(&settings, state, |machine| Ok::<_, Infallible>(self.restore_machine(file, machine)));
+        restored.unwrap_or_else(|panic| Err(RestoreError::Failed(if let Error::Failed(why) = panic { why } else { panic.to_string() })))
+    }
+
+    /// Like [`restore`](Builder::restore), for a machine that is to be [run](Builder::run).
+    ///
+    /// # Errors
+    /// Those of that function.
+    pub fn restore_machine<S: StateMachine>(self, file: impl AsRef<Path>, machine: S) -> Result<Restored, RestoreError> {
+        let (env, path) = (Environment::os(), file.as_ref());
+        crate::run::restore(&env, &self.settings, (crate::backup::open(&env, path)?, path), machine)
+    }
+
     /// Starts the replica of a log that begins with this state, as [`Log::start`] does.
     ///
     /// # Errors
     /// Those of that function.
     pub fn open<S: Replicated>(self, state: S) -> Pending<Log<S>> {
-        Log::launch(self.settings, self.start, state)
+        Log::launch(self.settings.for_new_run(), self.start, state)
     }
 
     /// [Recovers](crate::recover) the folder of a log that began with this state, as [`Log::recover`] does.
@@ -88,7 +132,7 @@ impl Builder {
     /// # Errors
     /// Those of that function.
     pub fn run<S: StateMachine, F: Protocol>(self, machine: S, protocol: F) -> Result<Served, NetError> {
-        crate::run::run_with(&self.settings, &self.start, machine, protocol)
+        crate::run::run_with(&self.settings.for_new_run(), &self.start, machine, protocol)
     }
 }
 

@@ -3,6 +3,7 @@
 //! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The first one in the log counts. Until a
 //! replica knows the charter, it is recognised by the founders of its log.
 
+use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
 use std::fmt;
 use std::str::FromStr;
@@ -13,6 +14,12 @@ pub(crate) const PROTOCOL: u32 = 2;
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store. It is shown as 32 hexadecimal digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ClusterId(pub(crate) u128);
+
+impl ClusterId {
+    pub(crate) fn random(system: &dyn System) -> ClusterId {
+        ClusterId(u128::from(system.random()) << 64 | u128::from(system.random()))
+    }
+}
 
 impl fmt::Display for ClusterId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -47,6 +54,18 @@ impl fmt::Display for Founders {
 pub(crate) struct Charter {
     pub(crate) id: ClusterId,
     pub(crate) founders: Founders,
+}
+
+impl Charter {
+    /// A restored cluster has no founders. In their place it has 0 and the time of the restore, which are the numbers of no replica.
+    pub(crate) fn restored(id: ClusterId, at: u64) -> Charter {
+        Charter { id, founders: Founders(vec![0, at]) }
+    }
+
+    /// When the cluster was restored from a backup, in milliseconds since 1970.
+    pub(crate) fn restored_at(&self) -> Option<u64> {
+        if let [0, at] = self.founders.0[..] { Some(at) } else { None }
+    }
 }
 
 impl fmt::Display for Charter {
@@ -99,6 +118,11 @@ impl fmt::Display for Mismatch {
 impl Credentials {
     pub(crate) fn charter(&self) -> Option<&Charter> {
         if let Credentials::Chartered(charter) = self { Some(charter) } else { None }
+    }
+
+    /// See [`Charter::restored_at`].
+    pub(crate) fn restored_at(&self) -> Option<u64> {
+        self.charter()?.restored_at()
     }
 
     /// Whether a replica with these credentials may work with one that has `theirs`.

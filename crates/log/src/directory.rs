@@ -11,8 +11,10 @@
 
 use crate::Member;
 use crate::fs::FileSystem;
+use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_net::{Address, Endpoint, NetError};
+use heardof_node::storage::Owner;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
@@ -81,6 +83,11 @@ impl Location {
 
     pub(crate) fn member(&self, life: u64) -> Member {
         Member { peer: self.identity(), door: self.clients.plain().unwrap_or_else(|| self.identity()), life }
+    }
+
+    /// The owner of its files. The identity of a replica stays the same, whereas its process id changes with the members.
+    pub(crate) fn owner(&self) -> Owner {
+        Owner { cluster: digest_bytes(self.identity().to_string().as_bytes()), fingerprint: crate::fingerprint(), process: Pid::new(0) }
     }
 
     pub(crate) fn plain(peers: SocketAddr, clients: SocketAddr) -> Location {

@@ -88,6 +88,10 @@ struct Snapshots {
     uses_reserve: bool,
     /// The replica has taken the state of another one, which no snapshot on this disk has yet.
     is_missing: bool,
+    /// How many slots are applied in the one that the job writes, in the last durable one of this run, and in one that an operator waits for.
+    job_slot: u64,
+    slot: Option<u64>,
+    requested_slot: Option<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -189,6 +193,16 @@ impl Disk {
         self.snapshots.bytes
     }
 
+    /// How many slots are applied in the last snapshot that this run has made durable.
+    pub(crate) fn snapshot_slot(&self) -> Option<u64> {
+        self.snapshots.slot
+    }
+
+    /// Writes a snapshot as soon as possible, unless one has so many applied slots. A full disk cancels the request.
+    pub(crate) fn request_snapshot(&mut self, slot: u64) {
+        self.snapshots.requested_slot = Some(slot);
+    }
+
     /// Makes every later start from this directory fail with this reason.
     pub(crate) fn condemn(&self, why: &str) -> io::Result<()> {
         self.files.condemn(why)
@@ -228,8 +242,30 @@ impl Disk {
         Ok(())
     }
 
+    /// The name of a file that keeps a directory from being new. With `is_shared`, only the files of a log count.
+    pub(crate) fn first_file(env: &Environment, directory: &Path, is_shared: bool) -> io::Result<Option<String>> {
+        Files::new(env, directory).first_file(is_shared)
+    }
+
+    /// Makes the state of a replica that does not run the content of a new directory. No replica starts from it until all is durable.
+    pub(crate) fn create<S: StateMachine>(
+        env: &Environment,
+        directory: &Path,
+        owner: Owner,
+        replica: &mut Replica<S>,
+    ) -> Result<(), ReplicaError> {
+        let (mut disk, _) = Disk::load(env, directory, owner, &mut None)?;
+        let fail = |error| NetError::File { path: directory.into(), error };
+        if !disk.is_new() {
+            return Err(fail(io::Error::other("another process has used the data directory meanwhile")).into());
+        }
+        disk.files.begin_restore().map_err(fail)?;
+        disk.replace(replica)?;
+        Ok(disk.files.end_restore().map_err(fail)?)
+    }
+
     /// Replaces the content of the directory by the state of a replica that does not run, and waits until that is durable.
-    pub(crate) fn replace<S: StateMachine>(mut self, replica: &mut Replica<S>) -> Result<(), ReplicaError> {
+    pub(crate) fn replace<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), ReplicaError> {
         self.begin(replica)?;
         if self.stuck.is_some() {
             return Err(self.storage_error(ErrorKind::StorageFull.into()).into());
@@ -302,7 +338,7 @@ impl Disk {
         let used = self.journal_bytes();
         let limit = self.scarcity.map_or_else(|| self.files.env.scaled(*min_bytes).max(*bytes), |scarcity| scarcity.max_journal_bytes);
         let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
-        (is_long || *is_missing) && job.is_none()
+        (is_long || *is_missing || self.snapshots.requested_slot > self.snapshots.slot) && job.is_none()
     }
 
     fn journal_bytes(&self) -> u64 {
@@ -405,6 +441,7 @@ impl Disk {
     /// There was no space for something: from now on the log takes less.
     fn save_space(&mut self, now: u64) {
         self.full += 1;
+        self.snapshots.requested_slot = None;
         if self.next.is_none() {
             self.files.discard_all("spare", u64::MAX);
         }
@@ -439,7 +476,7 @@ impl Disk {
         let (state, owner, files) = (replica.checkpoint_writer(), self.owner, self.files.clone());
         let min_bytes = files.env.scaled(self.snapshots.min_bytes);
         let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
-        (self.older_bytes, self.snapshots.is_due) = (0, false);
+        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) = (0, false, replica.applied());
         self.snapshots.job = Some(self.files.env.spawn(move || {
             let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
             let mut file = files.open(&new, Mode::Create)?;
@@ -462,7 +499,10 @@ impl Disk {
     fn end_snapshot<S: StateMachine>(&mut self, job: Job<io::Result<Option<u64>>>, replica: &mut Replica<S>) -> io::Result<()> {
         self.snapshots.uses_reserve = false;
         match job.join() {
-            Ok(Ok(Some(length))) => (self.snapshots.bytes, self.snapshots.is_missing) = (length, false),
+            Ok(Ok(Some(length))) => {
+                (self.snapshots.bytes, self.snapshots.is_missing) = (length, false);
+                self.snapshots.slot = Some(self.snapshots.job_slot);
+            }
             Ok(Err(error)) => return Err(error),
             // Only the code of the state machine can panic there.
             Ok(Ok(None)) | Err(_) => replica.fail_machine(MachineStep::WriteSnapshot),

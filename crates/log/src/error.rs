@@ -22,15 +22,15 @@ pub(crate) enum ReplicaError {
     Machine(MachineStep, Option<Fault>),
     /// A slot has decided something that this release cannot read.
     #[error("slot {slot} of the log was written by a later release: upgrade this replica")]
-    UnknownEntry {
-        slot: u64,
-    },
+    UnknownEntry { slot: u64 },
     /// The data of this replica belongs to another cluster than the other members.
     #[error("the data of this replica belongs to another cluster ({0}); start it with its own data directory, or an empty one")]
     OtherCluster(Mismatch),
     /// This replica has created a cluster although it is a member of this older one.
-    #[error("this replica has created a new cluster although it is a member of cluster {0}, which lacks the writes since; \
-         start it with an empty data directory")]
+    #[error(
+        "this replica has created a new cluster although it is a member of cluster {0}, which lacks the writes since; \
+         start it with an empty data directory"
+    )]
     SplitFrom(ClusterId),
     #[error("this replica was removed from the cluster; to add it again, join with an empty data directory")]
     Removed,
@@ -45,20 +45,20 @@ pub(crate) enum ReplicaError {
     #[error("expected a storage folder with a log to recover, found none")]
     NothingToRecover,
     /// The own storage of the state machine has applied slots, but the data directory is new.
-    #[error("the state on disk belongs to a log, but this data directory has none; start the replica with the data directory of that \
-         state, or remove the state, too")]
+    #[error(
+        "the state on disk belongs to a log, but this data directory has none; start the replica with the data directory of that \
+         state, or remove the state, too"
+    )]
     StateWithoutLog,
     /// A majority has another state after the same log.
     #[error("the state differs from that of a majority at slot {slot}; start the replica with an empty folder to take theirs")]
-    Diverged {
-        slot: u64,
-    },
+    Diverged { slot: u64 },
     /// Another replica has applied a different log before this slot.
-    #[error("another replica has decided a different log before slot {slot}; was a data directory restored from a copy? \
-         Both histories are kept: see \"Two histories\" in the manual")]
-    Conflict {
-        slot: u64,
-    },
+    #[error(
+        "another replica has decided a different log before slot {slot}; was a data directory restored from a copy? \
+         Both histories are kept: see \"Two histories\" in the manual"
+    )]
+    Conflict { slot: u64 },
     /// An error that concerns this file or directory.
     #[error("{0}: {1}")]
     At(PathBuf, Box<ReplicaError>),

@@ -41,6 +41,11 @@ pub(crate) trait FileSystem: Send + Sync {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     fn remove(&self, path: &Path) -> io::Result<()>;
 
+    /// Whether something else than a regular file is at this path, such as a directory, a link or a device.
+    fn is_special(&self, _path: &Path) -> bool {
+        false
+    }
+
     /// Reads a whole file; `None` if it does not exist.
     fn read(&self, path: &Path) -> io::Result<Option<Vec<u8>>> {
         let mut bytes = vec![];
@@ -63,7 +68,7 @@ pub(crate) trait FileSystem: Send + Sync {
 }
 
 /// The directory that contains `path`.
-fn parent(path: &Path) -> &Path {
+pub(crate) fn parent(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
@@ -113,6 +118,10 @@ impl FileSystem for OsFiles {
 
     fn remove(&self, path: &Path) -> io::Result<()> {
         std::fs::remove_file(path)
+    }
+
+    fn is_special(&self, path: &Path) -> bool {
+        std::fs::symlink_metadata(path).is_ok_and(|found| !found.is_file())
     }
 }
 

@@ -12,6 +12,7 @@ mod head;
 mod in_memory;
 mod machine;
 mod on_disk;
+mod operations;
 mod panics;
 mod pending;
 mod queue;
@@ -33,6 +34,7 @@ pub use executor::Replicated;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::StateFault;
 pub(crate) use fault::message;
+pub use operations::Operation;
 pub use pending::Pending;
 pub use queue::MAX_QUEUED;
 pub use request::Request;

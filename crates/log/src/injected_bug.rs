@@ -49,4 +49,10 @@ heardof_core::bugs! {
     LastJournalOptional "last-journal-optional",
     /// Replicas with conflicting decisions go on.
     ConflictIgnored "conflict-ignored",
+    /// A backup is taken without asking the other replicas how far the log is.
+    BackupWithoutBarrier "backup-without-barrier",
+    /// A backup gets its name before its content is durable.
+    BackupUnsynced "backup-unsynced",
+    /// A restored cluster has the identity of the old one.
+    RestoreKeepsIdentity "restore-keeps-identity",
 }

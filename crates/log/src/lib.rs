@@ -68,8 +68,10 @@
 //! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
 //! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
 //! | [`admin`] | requests of an operator |
+//! | `operation`, `backup` | what a handle or an operator asks of a running replica; the file of a backup |
 
 pub mod admin;
+mod backup;
 pub mod batch;
 mod builder;
 mod cluster;
@@ -92,6 +94,7 @@ mod machine;
 mod members;
 mod metrics;
 mod network;
+mod operation;
 mod progress;
 pub mod replica;
 mod run;
@@ -106,6 +109,7 @@ pub mod simulation;
 pub mod snapshot;
 mod standing;
 
+pub use backup::{Backup, BackupError};
 pub use batch::{Batch, MAX_COMMAND};
 pub use builder::Builder;
 pub use cluster::ClusterId;
@@ -113,6 +117,7 @@ pub use config::{Config, Setup, certificate_names};
 pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
+pub use handle::Operation;
 pub use handle::{Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError};
 pub use handle::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
 pub use handle::{Entry, Error, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
@@ -120,8 +125,10 @@ pub use heardof_net::{Address, SharedThread};
 pub use machine::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
 pub use members::{Member, Members};
 pub use metrics::{Metrics, Sample};
+pub use operation::OperationError;
 pub use progress::{Health, Progress, Role};
 pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW};
+pub use run::{RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
 

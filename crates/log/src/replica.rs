@@ -59,9 +59,10 @@ mod voting;
 pub use answers::Answered;
 pub use forwarding::ForwardReason;
 pub(crate) use own_storage::CommitTimer;
+pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
 pub use recovery::{Incarnations, Past, VOTES, Vote};
-pub(crate) use snapshots::head_length;
+pub(crate) use snapshots::HeadSplitter;
 pub use voting::Begun;
 
 use answers::Answers;

@@ -1,13 +1,17 @@
 //! The life cycle of a replica: start-up, one server for each epoch, shutdown.
 
 mod admission;
+mod restore;
 
 pub(crate) use admission::Admission;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use admission::Contact;
+pub(crate) use restore::restore;
+pub use restore::{RestoreError, Restored};
 
 use crate::environment::Environment;
 use crate::error::ReplicaError;
+use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts};
 use crate::settings::Settings;
 use crate::{Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine, directory};
@@ -115,9 +119,9 @@ pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetE
     recover_directory(&admission, config, machine).map_err(|error| error.into_public(admission.own.name()))
 }
 
-fn recover_directory<S: StateMachine>(admission: &Admission, config: &Config, machine: S) -> Result<u64, ReplicaError> {
+pub(crate) fn recover_directory<S: StateMachine>(admission: &Admission, config: &Config, machine: S) -> Result<u64, ReplicaError> {
     let directory = config.storage.as_deref().filter(|directory| Disk::exists(&admission.env, directory));
-    let (disk, mut replica) = admission.restore(directory.ok_or(ReplicaError::NothingToRecover)?, machine)?;
+    let (mut disk, mut replica) = admission.restore(directory.ok_or(ReplicaError::NothingToRecover)?, machine)?;
     let kept = replica.go_on_alone(admission.own.member(0));
     match replica.take_failure() {
         Some(failure) => Err(failure),
@@ -147,11 +151,13 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     protocol: F,
 ) -> Result<Served, ReplicaError> {
     let Admission { env, own, .. } = admission;
+    let _operations = CloseOnDrop(&config.control);
+    config.listen.check(own).map_err(ReplicaError::Config)?;
     let (replica, disk, mut members) = admission.open(config, machine)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config)?;
-    config.access_warning(&own.clients).inspect(|warning| config.events.emit(warning));
+    config.access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients)).inspect(|warning| config.events.emit(warning));
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
         let mut server = Server::new(env, me, members, config, directory, parts);

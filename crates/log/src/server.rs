@@ -21,6 +21,7 @@
 //! | `identity` | gives the cluster its identity, and checks that of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
+//! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
 mod catch_up;
@@ -34,6 +35,7 @@ mod identity;
 mod joining;
 mod membership;
 mod messages;
+mod operations;
 mod peers;
 mod protocol;
 mod serving;
@@ -55,11 +57,13 @@ use handle::{Calls, Handle, ServerState};
 use heartbeats::Heartbeats;
 pub use messages::is_equal;
 pub(crate) use messages::{frame, hello, kind};
+use operations::Operations;
+pub(crate) use peers::MAX_MESSAGE_BYTES;
 use peers::Peers;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use serving::Outgoing;
 use shutdown::Shutdown;
-use startup::{ASK_PEERS_AGAIN, Startup};
+use startup::ASK_PEERS_AGAIN;
 use timing::Timing;
 use versions::Versions;
 use waiting::Waiting;
@@ -80,7 +84,8 @@ use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
 use heardof_net::{
-    Address, ClientId, Clients, Cluster, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, Service, serve_on,
+    Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP, Scheduler, ServeOptions, Served,
+    Service, serve_on,
 };
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::time::Duration;
@@ -115,7 +120,7 @@ pub struct Server<S, F: Protocol> {
     catch_up: CatchUp,
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
-    startup: Startup,
+    operations: Operations,
     shutdown: Shutdown,
     events: Events,
     timing: Timing,
@@ -157,8 +162,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         replica.checkpoint_every(config.compare_every);
         replica.limit_answers(TOO_MUCH_TO_READ);
         Server {
-            startup: Startup::new(me.index() as u16, replica.life(), n),
-            peers: Peers::new(&members, directory, config, &replica, disk.is_some()),
+            operations: Operations::new(config),
+            peers: Peers::new(me, &members, directory, config, &replica, disk.is_some()),
             replica,
             disk,
             protocol,
@@ -191,7 +196,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Where it accepts connections from its start. A joiner opens that port itself.
     pub(crate) fn client_address(&self) -> Option<Address> {
-        self.peers.list[self.me.index()].endpoints.clients.address().filter(|_| !self.is_joiner())
+        self.listen_address().filter(|_| !self.is_joiner())
     }
 
     /// How its node is set up.
@@ -209,6 +214,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes a server apart that has ended. A data directory with a history of its own is marked, so that a restart does not serve it.
     pub(crate) fn finish(mut self) -> Result<(Ending, Parts<S, F>, Directory), ReplicaError> {
+        self.operations.pass_on();
         if let Some(failure) = self.replica.take_failure() {
             if failure.condemns_directory()
                 && let Some(Err(error)) = self.disk.as_ref().map(|disk| disk.condemn(&failure.to_string()))
@@ -243,6 +249,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.serve_learners();
         self.send_heartbeats(clients);
         self.connections.flush(clients);
+        self.operate(clients);
         self.forward(clients);
         self.ask_for_reads(clients);
         if self.now >= self.peers.ask_at && (self.replica.has_left_epoch() || !self.replica.is_member()) {
@@ -347,6 +354,12 @@ impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
 }
 
 impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
+    fn extensions(&mut self) -> Extensions {
+        let mut extensions = Extensions::default();
+        extensions.certificates = self.operations.control.certificates.clone();
+        extensions
+    }
+
     fn begin(&mut self, node: &mut Node<SlotVoting<Batch>>) {
         self.update_cluster_name(node);
     }
@@ -409,6 +422,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             FromClient::Gone => {
                 self.connections.all.remove(&client);
                 self.outgoing.is_gone(client);
+                self.operations.is_gone(client);
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));
                 if let Some(to) = self.peers.at(client) {
@@ -431,6 +445,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         }
         if self.outgoing.streams.more || self.embedded.as_ref().is_some_and(Sessions::have_more) {
             return Duration::ZERO;
+        }
+        if let Some(patience) = self.operations.patience() {
+            return patience;
         }
         // A new cluster takes several turns to begin, which no message triggers if it has one replica.
         let is_beginning = self.peers.identity.is_upgrading() && self.now < catch_up::SETTLED;

@@ -1,8 +1,9 @@
 //! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here; [`Builder`](crate::Builder) sets them.
 
-use crate::Config;
 use crate::events::EventSink;
+use crate::operation::Control;
 use crate::replica::RETAINED;
+use crate::{Address, Config, Location};
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -19,13 +20,59 @@ pub(crate) struct Settings {
     pub(crate) kept_entries: usize,
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
+    pub(crate) listen: Listen,
+    /// Returns true to reload the certificates.
+    pub(crate) reloads: Option<StopCondition>,
+    /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone, replaces it at each start.
+    pub(crate) control: Arc<Control>,
+}
+
+/// Where a replica listens, if not at the addresses that it advertises.
+#[derive(Clone, Default)]
+pub(crate) struct Listen {
+    pub(crate) peers: Option<Address>,
+    pub(crate) clients: Option<Address>,
+}
+
+impl Listen {
+    pub(crate) fn check(&self, own: &Location) -> Result<(), String> {
+        for (listen, advertised) in [(&self.peers, &own.peers), (&self.clients, &own.clients)] {
+            match listen {
+                Some(listen) if listen.service() != advertised.service() => {
+                    return Err(format!(
+                        "expected the same service in the listen address {listen} and the advertised address {advertised}"
+                    ));
+                }
+                Some(_) if advertised.is_unspecified() => {
+                    return Err(format!("expected an advertised address that other replicas can call, found {advertised}"));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
 }
 
 impl From<Config> for Settings {
     fn from(config: Config) -> Settings {
         let name = config.locations().map_or(String::new(), |all| all[config.me].name());
         let (events, stops) = (EventSink::new(&name, Arc::new(config.on_event)), Arc::new(config.ends));
-        Settings { config, events, stops, kept_entries: 0, retained_log: RETAINED }
+        Settings {
+            config,
+            events,
+            stops,
+            kept_entries: 0,
+            retained_log: RETAINED,
+            listen: Listen::default(),
+            reloads: None,
+            control: Arc::default(),
+        }
+    }
+}
+
+impl Settings {
+    pub(crate) fn for_new_run(self) -> Settings {
+        Settings { control: Arc::default(), ..self }
     }
 }
 

@@ -19,6 +19,24 @@ pub const PART: u32 = 60 * 1024;
 const STEP: u64 = 4 << 20;
 const UNDER_WAY: u64 = 16 << 20;
 
+/// The checksum of a stream or a backup, with one more part. Four words at a time do not wait for each other: every byte that a replica sends or takes goes through this.
+pub(crate) fn extend_checksum(digest: u64, part: &[u8]) -> u64 {
+    let mut lanes = [digest, 1, 2, 3];
+    let (blocks, rest) = part.as_chunks::<32>();
+    for block in blocks {
+        let (words, _) = block.as_chunks::<8>();
+        for (lane, word) in lanes.iter_mut().zip(words) {
+            let word = u64::from_le_bytes(*word);
+            let product = u128::from(*lane ^ word) * 0x9e37_79b9_7f4a_7c15_u128;
+            *lane = (product >> 64) as u64 ^ product as u64 ^ word.rotate_left(32);
+        }
+    }
+    lanes
+        .into_iter()
+        .chain([digest_bytes(rest)])
+        .fold(part.len() as u64, |digest, lane| digest_bytes([digest, lane].map(u64::to_le_bytes).as_flattened()))
+}
+
 /// Identifies a snapshot. Snapshots with the same id are equal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SnapshotId {

@@ -9,6 +9,7 @@
 //! | `spare.2` | an obsolete journal, kept for reuse: deleting a large file stalls the file system |
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
+//! | `restoring` | empty. Says that a restore has not finished |
 //! | `lock` | keeps a second process out |
 
 use crate::environment::Environment;
@@ -31,6 +32,7 @@ pub(super) const RESERVE: &str = "reserve";
 /// Enough for a new journal and a small snapshot.
 const RESERVE_BYTES: u64 = 4 << 20;
 const DIVERGED: &str = "diverged";
+const RESTORING: &str = "restoring";
 const MARKER: &str = "journals.";
 
 /// A data directory. Background jobs have clones.
@@ -71,6 +73,10 @@ impl Files {
         if let Some(why) = self.env.files.read(&diverged).map_err(fail)? {
             return Err(NetError::File { path: diverged, error: io::Error::other(String::from_utf8_lossy(&why)) });
         }
+        if self.env.files.read(&self.directory.join(RESTORING)).map_err(fail)?.is_some() {
+            let why = "the restore of a backup has not finished; remove the data directory and any state on disk, and restore again";
+            return Err(NetError::File { path: self.directory.clone(), error: io::Error::other(why) });
+        }
         let lock = self.env.files.lock(&self.directory.join("lock")).map_err(fail)?;
         lock.ok_or_else(|| NetError::Locked { path: self.directory.clone(), process })
     }
@@ -78,6 +84,32 @@ impl Files {
     /// Makes every later start from this directory fail with this reason.
     pub(super) fn condemn(&self, why: &str) -> io::Result<()> {
         self.env.files.replace(&self.directory.join(DIVERGED), why.as_bytes())
+    }
+
+    pub(super) fn begin_restore(&self) -> io::Result<()> {
+        self.open(&self.directory.join(RESTORING), Mode::Create)?.sync_all()?;
+        self.env.files.sync_directory(&self.directory)
+    }
+
+    pub(super) fn end_restore(&self) -> io::Result<()> {
+        self.env.files.remove(&self.directory.join(RESTORING))?;
+        self.env.files.sync_directory(&self.directory)
+    }
+
+    /// See [`Disk::first_file`](super::Disk::first_file).
+    pub(super) fn first_file(&self, is_shared: bool) -> io::Result<Option<String>> {
+        let names = match self.env.files.list(&self.directory) {
+            Err(error) if error.kind() == ErrorKind::NotFound => vec![],
+            names => names?,
+        };
+        let is_of_log = |name: &str| match name.split_once('.') {
+            Some(("snapshot" | "journal" | "journals" | "new" | "next" | "spare", number)) => number.starts_with(char::is_numeric),
+            _ => [RESERVE, DIVERGED, RESTORING, "addresses"].contains(&name),
+        };
+        Ok(names
+            .into_iter()
+            .filter(|name| if is_shared { is_of_log(name) } else { !["lock", "lost+found"].contains(&name.as_str()) })
+            .min())
     }
 
     /// Makes the next step of each background job fail.

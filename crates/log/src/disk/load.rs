@@ -6,7 +6,7 @@ use crate::fs::{File, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Reading, Tail, visit_snapshot};
 use crate::machine::StateMachine;
-use crate::replica::{Past, Replica, head_length};
+use crate::replica::{HeadSplitter, Past, Replica};
 use crate::standing::Standing;
 use heardof_net::NetError;
 use heardof_node::storage::{Owner, Refusal};
@@ -42,21 +42,11 @@ impl Loader for Option<Vec<u8>> {
 impl<S: StateMachine> Loader for Replica<S> {
     fn snapshot(&mut self, owner: &Owner, file: &mut dyn File) -> io::Result<Result<u64, Refusal>> {
         let mut reader = self.machine().snapshot_reader();
-        let (mut head, mut has_head, mut is_readable) = (vec![], false, true);
-        let length = visit_snapshot(owner, file, |part| {
-            if has_head {
-                is_readable = is_readable && reader.put(part);
-                return;
-            }
-            head.extend_from_slice(part);
-            if let Some(length) = head_length(&head) {
-                (has_head, is_readable) = (true, reader.put(&head[length..]));
-                head.truncate(length);
-            }
-        })?;
+        let (mut head, mut is_readable) = (HeadSplitter::default(), true);
+        let length = visit_snapshot(owner, file, |part| head.put(part, |state| is_readable = is_readable && reader.put(state)))?;
         if length.is_ok() {
             // A failure is reported through `rejection`.
-            self.adopt(&head, reader, is_readable);
+            self.adopt(head.bytes(), reader, is_readable);
         }
         Ok(length)
     }

@@ -32,6 +32,20 @@ pub(super) struct Reads {
     /// What waits, by session.
     sessions: Vec<Waits>,
     question: Question,
+    barriers: Barriers,
+}
+
+/// A read without a command. When it has passed, this replica has applied every command that was answered anywhere before its request. It
+/// is valid only in the epoch of its request.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) struct Barrier(u64);
+
+/// The last barrier in each stage.
+#[derive(Debug, Default)]
+struct Barriers {
+    requested: Barrier,
+    asked: Barrier,
+    passed: Barrier,
 }
 
 /// How many commands of a session wait.
@@ -68,7 +82,12 @@ impl Reads {
 
     /// Whether any wait.
     pub(super) fn wait(&self) -> bool {
-        !self.fresh.is_empty() || !self.asked.is_empty()
+        !self.fresh.is_empty() || !self.asked.is_empty() || self.barriers.requested > self.barriers.passed
+    }
+
+    /// Whether any wait for the present question.
+    fn is_asking(&self) -> bool {
+        !self.asked.is_empty() || self.barriers.asked > self.barriers.passed
     }
 }
 
@@ -104,6 +123,15 @@ impl<S: StateMachine> Replica<S> {
         };
         put_command(list, session, 0, command);
         true
+    }
+
+    pub(crate) fn request_barrier(&mut self) -> Barrier {
+        self.reads.barriers.requested.0 += 1;
+        self.reads.barriers.requested
+    }
+
+    pub(crate) fn has_passed(&self, barrier: Barrier) -> bool {
+        barrier <= self.reads.barriers.passed
     }
 
     /// Before which slot this replica may have voted, if it remembers that. The one that asks waits for these slots, so they are to be decided soon.
@@ -149,7 +177,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Reads wait until all slots before this one are applied.
     pub(super) fn read_to(&self) -> u64 {
-        if self.reads.asked.is_empty() { 0 } else { self.reads.question.reach }
+        if self.reads.is_asking() { self.reads.question.reach } else { 0 }
     }
 
     /// Asks the others, asks again, and answers reads.
@@ -162,10 +190,15 @@ impl<S: StateMachine> Replica<S> {
 
     fn answer_or_ask(&mut self, now: u64, patience: u64) {
         let (n, me, is_member) = (self.membership.n, self.me, self.is_member());
-        if self.reads.asked.is_empty() {
+        if !self.reads.is_asking() {
             std::mem::swap(&mut self.reads.fresh, &mut self.reads.asked);
             if now > self.clock.applied_at + CLOCK {
-                return self.go_through_log();
+                self.go_through_log();
+            }
+            // A barrier does not depend on the clock of the log.
+            self.reads.barriers.asked = self.reads.barriers.requested;
+            if !self.reads.is_asking() {
+                return;
             }
             // As many as it takes, the leader among them: it knows first what is decided.
             let first = if self.leader() == me { me.index() + 1 } else { self.leader().index() };
@@ -187,6 +220,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn answer_reads(&mut self) {
+        self.reads.barriers.passed = self.reads.barriers.asked;
         let asked = std::mem::take(&mut self.reads.asked);
         for record in Records(&asked) {
             let Record::Command { session, bytes, .. } = record else { continue };

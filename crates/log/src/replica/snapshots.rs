@@ -15,7 +15,7 @@ use super::Replica;
 use super::integrity::History;
 use super::leadership::Term;
 use super::log::Log;
-use crate::cluster::Charter;
+use crate::cluster::{Charter, ClusterId};
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{Frozen, SnapshotReader, SnapshotWriter, StateMachine};
@@ -74,9 +74,35 @@ impl Head {
     }
 }
 
-/// How many bytes of a snapshot come before the state of the machine; `None`: more than these.
-pub(crate) fn head_length(snapshot: &[u8]) -> Option<usize> {
-    Head::read(snapshot).map(|(_, state)| snapshot.len() - state.len())
+/// Separates the head of a snapshot that arrives in pieces from the state of the machine.
+#[derive(Default)]
+pub(crate) struct HeadSplitter {
+    head: Vec<u8>,
+    is_complete: bool,
+}
+
+impl HeadSplitter {
+    /// Takes the next piece, and gives `state` what belongs to the machine.
+    pub(crate) fn put(&mut self, piece: &[u8], state: impl FnOnce(&[u8])) {
+        if self.is_complete {
+            return state(piece);
+        }
+        self.head.extend_from_slice(piece);
+        if let Some((_, rest)) = Head::read(&self.head) {
+            state(rest);
+            self.head.truncate(self.head.len() - rest.len());
+            self.is_complete = true;
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.head
+    }
+
+    /// The applied slots, the time of the log, and the cluster; `None` if no head was found.
+    pub(crate) fn position(&self) -> Option<(u64, u64, Option<ClusterId>)> {
+        Head::read(&self.head).map(|(head, _)| (head.applied, head.time, head.charter.map(|charter| charter.id)))
+    }
 }
 
 impl<S: StateMachine> Replica<S> {

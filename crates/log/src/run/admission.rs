@@ -19,9 +19,8 @@ use crate::settings::Settings;
 use crate::standing::Ticket;
 use crate::{Config, Disk, Event, Location, Members, Replica, StateMachine};
 use heardof_core::Pid;
-use heardof_core::value::digest_bytes;
 use heardof_net::NetError;
-use heardof_node::storage::{Owner, Refusal};
+use heardof_node::storage::Refusal;
 use std::io;
 use std::path::Path;
 
@@ -94,11 +93,8 @@ impl Admission {
 
     /// Reads a data directory into a new replica.
     pub(super) fn restore<S: StateMachine>(&self, directory: &Path, machine: S) -> Result<(Disk, Replica<S>), ReplicaError> {
-        // The identity of a replica stays the same, whereas its process id changes with the members.
-        let name = digest_bytes(self.own.identity().to_string().as_bytes());
-        let owner = Owner { cluster: name, fingerprint: crate::fingerprint(), process: Pid::new(0) };
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
-        match Disk::restore(&self.env, directory, owner, &mut replica) {
+        match Disk::restore(&self.env, directory, self.own.owner(), &mut replica) {
             // Where the owner has a cluster, a replica has its name.
             Err(ReplicaError::Environment(NetError::Refused { path, refusal: Refusal::Foreign { what: "cluster" } })) => {
                 Err(NetError::Refused { path, refusal: Refusal::Foreign { what: "replica, by its name or address" } }.into())

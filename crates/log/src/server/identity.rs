@@ -107,7 +107,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && self.replica.leader() == self.me
             && self.others().all(is_upgraded)
         {
-            let id = ClusterId(u128::from(self.env.system.random()) << 64 | u128::from(self.env.system.random()));
+            let id = ClusterId::random(&*self.env.system);
             self.replica.propose_charter(Charter { id, founders: self.replica.founders() });
         }
     }
@@ -153,7 +153,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let theirs = &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))];
         let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
         let is_part = theirs.len() > self.members.list.len() && self.members.list.iter().all(|member| is_listed(member.peer));
-        let claim = beat.credentials.charter().map(|charter| charter.id).filter(|_| is_part && is_listed(sender.identity));
+        // A restored cluster was created on purpose, perhaps under a name that the old members still list.
+        let is_restored = self.replica.credentials().restored_at().is_some();
+        let claim = beat.credentials.charter().map(|charter| charter.id).filter(|_| is_part && is_listed(sender.identity) && !is_restored);
         let foreign = &mut self.peers.identity.foreign;
         if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity)) && foreign.insert(sender.identity, claim).is_none() {
             self.events.emit(&Event::warn("other_cluster").with("replica", progress.name()).with("why", mismatch));
@@ -164,10 +166,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Stops this replica if most members belong to another cluster.
+    /// Stops this replica if most members belong to another cluster. A cluster from before its restore does not count.
     pub(super) fn check_own_cluster(&mut self) {
         let own = self.replica.credentials();
-        let mismatches = self.peers.list.iter().filter_map(|peer| own.admit(peer.credentials.as_ref()?).err());
+        let others = self.peers.list.iter().filter_map(|peer| peer.credentials.as_ref());
+        let mismatches = others.filter(|theirs| theirs.restored_at() >= own.restored_at()).filter_map(|theirs| own.admit(theirs).err());
         let foreign: Vec<Mismatch> = mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
         if 2 * foreign.len() > self.replica.place().1 {
             self.replica.fail(ReplicaError::OtherCluster(foreign[0]));

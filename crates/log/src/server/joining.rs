@@ -48,7 +48,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Makes sure at once that the client port is free, and opens it after the quiet period.
     pub(super) fn open_port(&mut self, clients: &mut impl Network) -> Result<(), NetError> {
-        let (port, address) = (&mut self.peers.changes.joining.port, self.peers.list[self.me.index()].endpoints.clients.address());
+        let (address, port) = (self.listen_address(), &mut self.peers.changes.joining.port);
         match *port {
             Port::Untried => {
                 clients.bind(self.me, address.as_ref()).and_then(|()| clients.bind(self.me, None)).map(|()| *port = Port::Free)
@@ -93,9 +93,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.ask(asked, clients, kind::MEMBERS, &[&[0; 8], Change::Add(ticket.member).request().as_bytes()]);
     }
 
-    /// A member has answered the request with something else than the members.
+    /// A member has answered a request to change the members with something else than the members.
     pub(super) fn heard_reply(&mut self, reply: &str) {
-        if let Some(why) = reply.strip_prefix("error ").filter(|_| self.peers.changes.joining.has_asked) {
+        let Some(why) = reply.strip_prefix("error ") else { return };
+        self.operations.refuse_removals(why);
+        if self.peers.changes.joining.has_asked {
             self.replica.fail(ReplicaError::JoinRefused(why.into()));
         }
     }

@@ -73,7 +73,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.disk.as_ref().is_none_or(|disk| disk.has_state(self.replica.members().epoch))
     }
 
-    fn change_members(&mut self, request: &str) -> String {
+    pub(super) fn change_members(&mut self, request: &str) -> String {
         let leader = self.replica.leader();
         if leader != self.me {
             self.replica.demand_progress();

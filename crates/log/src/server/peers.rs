@@ -7,26 +7,27 @@ use super::connections::{Connection, Flow};
 use super::identity::Identity;
 use super::membership::Changes;
 use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};
-use super::startup::PeerState;
+use super::startup::{PeerState, Startup};
 use super::versions::VERSION;
 use super::{Protocol, Server};
-use crate::Config;
 use crate::batch::Batch;
 use crate::cluster::Credentials;
 use crate::directory::{Directory, Endpoints};
 use crate::machine::StateMachine;
 use crate::members::Members;
 use crate::network::Network;
+use crate::operation::Action;
 use crate::progress::Heartbeat;
 use crate::replica::{ForwardReason, Replica};
+use crate::settings::{Listen, Settings};
 use heardof_core::Pid;
-use heardof_net::{ClientId, Endpoint};
+use heardof_net::{Address, ClientId, Endpoint};
 
 /// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while without a network, a connection is silent for as long again: the system
 /// tries it less and less often.
 const SILENT: u64 = 1_000_000_000;
 /// How long a message is at most. What announces more is none.
-const LONGEST: usize = 512 * 1024;
+pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
 
 /// What this server knows of all replicas, itself included, by process id.
 pub(super) struct Peers {
@@ -40,6 +41,9 @@ pub(super) struct Peers {
     pub(super) ask_at: u64,
     pub(super) identity: Identity,
     pub(super) changes: Changes,
+    /// What they have answered to a replica without stored votes.
+    pub(super) startup: Startup,
+    listen: Listen,
 }
 
 pub(super) struct Peer {
@@ -56,9 +60,10 @@ pub(super) struct Peer {
 
 impl Peers {
     pub(super) fn new<S: StateMachine>(
+        me: Pid,
         members: &Members,
         directory: Directory,
-        config: &Config,
+        config: &Settings,
         replica: &Replica<S>,
         has_disk: bool,
     ) -> Peers {
@@ -76,6 +81,8 @@ impl Peers {
             ask_at: 0,
             identity: Identity::new(replica.credentials()),
             changes: Changes::new(replica, has_disk),
+            startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
+            listen: config.listen.clone(),
         }
     }
 
@@ -97,15 +104,23 @@ fn forward_reason(kind: u8) -> Option<ForwardReason> {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Where the node sends its votes, by process id. That of a learner calls no other.
+    /// Where the node sends its votes, by process id, and where it listens. That of a learner calls no other.
     pub(crate) fn peer_endpoints(&self) -> Vec<Endpoint> {
-        let is_used = |who: usize| who == self.me.index() || !self.replica.is_learner();
-        self.peers
-            .list
-            .iter()
-            .enumerate()
-            .map(|(who, peer)| if is_used(who) { peer.endpoints.peers.clone() } else { Endpoint::default() })
-            .collect()
+        let endpoint = |(who, peer): (usize, &Peer)| match &self.peers.listen.peers {
+            Some(listen) if who == self.me.index() => {
+                let endpoint = Endpoint::default();
+                endpoint.set(listen);
+                endpoint
+            }
+            _ if who == self.me.index() || !self.replica.is_learner() => peer.endpoints.peers.clone(),
+            _ => Endpoint::default(),
+        };
+        self.peers.list.iter().enumerate().map(endpoint).collect()
+    }
+
+    /// Where this replica listens for clients.
+    pub(super) fn listen_address(&self) -> Option<Address> {
+        self.peers.listen.clients.clone().or_else(|| self.peers.list[self.me.index()].endpoints.clients.address())
     }
 
     pub(super) fn name(&self, who: usize) -> String {
@@ -162,7 +177,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             rest = more;
         }
         let announced = rest.first_chunk::<4>().map_or(0, |length| u32::from_le_bytes(*length) as usize);
-        (announced <= LONGEST).then_some(bytes.len() - rest.len())
+        (announced <= MAX_MESSAGE_BYTES).then_some(bytes.len() - rest.len())
     }
 
     /// A request of another replica, or commands. `None`: it is no message.
@@ -184,9 +199,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::WHERE => self.answer_where(from),
             kind::MEMBERS => {
                 let text = std::str::from_utf8(body).ok()?;
-                match Heartbeat::parse(text) {
-                    Some(beat) => self.answer_heartbeat(from, &beat)?,
-                    None => self.answer_members(from, text),
+                match (Heartbeat::parse(text), Action::parse(text)) {
+                    (Some(beat), _) => self.answer_heartbeat(from, &beat)?,
+                    (None, Some(action)) => self.operations.request(from, action, self.now)?,
+                    (None, None) => self.answer_members(from, text),
                 }
             }
             _ => return None,

@@ -131,8 +131,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.replica.knows_place() || is_of_other_epoch {
             return;
         }
-        match self.startup.heard(who, state) {
-            Some(Start::First(incarnations)) if self.startup.has_begun() || self.may_found() => self.begin_log(incarnations),
+        match self.peers.startup.heard(who, state) {
+            Some(Start::First(incarnations)) if self.peers.startup.has_begun() || self.may_found() => self.begin_log(incarnations),
             Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
             Some(Start::First(_)) | None => {}
         }

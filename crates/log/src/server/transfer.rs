@@ -12,8 +12,7 @@ use crate::environment::{Environment, Job, Worker, lock};
 use crate::machine::{SnapshotReader, SnapshotWriter, StateMachine};
 use crate::replica::Replica;
 use crate::server::{frame, kind};
-use crate::snapshot::PART;
-use heardof_core::value::digest_bytes;
+use crate::snapshot::{PART, extend_checksum};
 use heardof_net::ClientId;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -32,24 +31,6 @@ const AHEAD: usize = 8;
 const UNDER_WAY: u64 = 16 << 20;
 /// A connection with so many bytes to be sent gets no more for now.
 const MAX_UNSENT_BYTES: usize = 1 << 20;
-
-/// The digest of parts, with one more. Four words at a time do not wait for each other: every byte that a replica sends or takes goes through this.
-fn with_part(digest: u64, part: &[u8]) -> u64 {
-    let mut lanes = [digest, 1, 2, 3];
-    let (blocks, rest) = part.as_chunks::<32>();
-    for block in blocks {
-        let (words, _) = block.as_chunks::<8>();
-        for (lane, word) in lanes.iter_mut().zip(words) {
-            let word = u64::from_le_bytes(*word);
-            let product = u128::from(*lane ^ word) * 0x9e37_79b9_7f4a_7c15_u128;
-            *lane = (product >> 64) as u64 ^ product as u64 ^ word.rotate_left(32);
-        }
-    }
-    lanes
-        .into_iter()
-        .chain([digest_bytes(rest)])
-        .fold(part.len() as u64, |digest, lane| digest_bytes([digest, lane].map(u64::to_le_bytes).as_flattened()))
-}
 
 /// Room for a piece: that of an earlier one, so that the system has no new memory to clear.
 fn room(spare: &Receiver<Vec<u8>>) -> Vec<u8> {
@@ -86,7 +67,7 @@ impl StateSource {
     fn write(&self, from: u64, pieces: &SyncSender<(u64, Vec<u8>)>, spare: &Receiver<Vec<u8>>) {
         let (mut place, mut digest, mut rest, mut out) = (0, 0, vec![], room(spare));
         let mut put = |part: &[u8], out: &mut Vec<u8>| {
-            digest = with_part(digest, part);
+            digest = extend_checksum(digest, part);
             if place >= from {
                 frame(out, kind::PART, &[&self.id.to_le_bytes(), &u64::to_le_bytes(place), part]);
             }
@@ -136,7 +117,7 @@ pub(crate) struct StateSender {
 
 impl StateSender {
     pub(crate) fn new(env: &Environment, source: &StateSource, to: ClientId, range: &Range<u64>) -> StateSender {
-        let (sender, pieces) = sync_channel(AHEAD);
+        let (sender, pieces) = sync_channel(env.system.queue_length(AHEAD));
         let (spare, spares) = channel();
         let (source, id, from) = (source.clone(), source.id, range.start);
         env.spawn(move || source.write(from, &sender, &spares));
@@ -219,7 +200,7 @@ pub(crate) struct StateReceiver {
 
 impl Received {
     fn put(&mut self, piece: &[u8], head: u64) {
-        self.digest = piece.chunks(PART as usize).fold(self.digest, with_part);
+        self.digest = piece.chunks(PART as usize).fold(self.digest, extend_checksum);
         let (first, more) = piece.split_at((head - self.head.len() as u64).min(piece.len() as u64) as usize);
         self.head.extend_from_slice(first);
         self.is_readable = self.is_readable && catch_unwind(AssertUnwindSafe(|| self.reader.put(more))).unwrap_or(false);

@@ -1,6 +1,6 @@
 //! What operators do to a simulated cluster, right and wrong.
 
-use super::ledger::{Ledger, Program};
+use super::ledger::Program;
 use super::network::Weather;
 use super::volume::{Content, Volume};
 use super::world::{Crash, Host, Shape, World, address};
@@ -14,7 +14,7 @@ use heardof_net::NetError;
 use std::collections::BTreeMap;
 
 /// How long a cluster may take to recover once nothing goes wrong any more.
-const RECOVERY_TIME: u64 = 30_000 * MS;
+pub(super) const RECOVERY_TIME: u64 = 30_000 * MS;
 
 /// The files that hold data. A start may remove the others.
 fn data_files(content: &Content) -> BTreeMap<String, Vec<u8>> {
@@ -34,7 +34,7 @@ fn is_executed_here(error: &ReplicaError) -> bool {
 }
 
 impl World {
-    fn count(&self, event: &'static str) {
+    pub(super) fn count(&self, event: &'static str) {
         self.trace(format_args!("{event}"));
         self.oracle.borrow_mut().count(event);
     }
@@ -127,24 +127,12 @@ impl World {
         self.recover("the members do not settle", is_settled);
         let mut executed = vec![];
         for host in self.members() {
-            executed = self.ledger(host).executed;
+            executed = self.read_ledger(host).executed;
             self.oracle.borrow().check_commands(host, &executed);
             let live = self.hosts[host].view().live_instances;
             assert!(live <= WINDOW as usize, "{live} instances are live at host {host}");
         }
         self.oracle.borrow_mut().check_history(&executed);
-    }
-
-    fn ledger(&mut self, host: usize) -> Ledger {
-        let machine = self.hosts[host].machine.clone();
-        machine.snapshot.replace(Some(vec![]));
-        self.wake(host);
-        assert!(self.run_until(RECOVERY_TIME, |_| machine.snapshot.borrow().as_ref().is_some_and(|bytes| !bytes.is_empty())));
-        let bytes = machine.snapshot.take().expect("it was just written");
-        match self.shape.is_typed {
-            true => crate::handle::decode_state(&bytes),
-            false => rmp_serde::from_slice(&bytes).expect("it was just written"),
-        }
     }
 
     /// Adds a host that starts to join. It may find its port taken, and crash at any point.

@@ -1,0 +1,108 @@
+//! [Operations](crate::operation) over a connection: `admin.backup("orders.backup")?`.
+
+use super::{Admin, PAUSE, RECONNECTS, is_reconnecting, request};
+use crate::backup::{Backup, Writer};
+use crate::environment::Environment;
+use crate::operation::{Action, Answer, OperationError, Outcome, WAIT, parse_answer};
+use crate::server::{MAX_MESSAGE_BYTES, kind};
+use crate::snapshot::extend_checksum;
+use std::io::{self, BufReader, ErrorKind, Read};
+use std::path::Path;
+use std::time::Duration;
+
+/// How long a replica may be silent during an operation. It says nothing while its state machine freezes or syncs the state.
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(30);
+
+impl Admin {
+    /// As [`Log::transfer_leadership`](crate::Log::transfer_leadership).
+    pub fn transfer_leadership(&self, name: &str) -> Result<(), OperationError> {
+        // An earlier release would take a request with a space for a change of the members.
+        if name.contains(' ') {
+            return Err(OperationError::NotAMember(name.into()));
+        }
+        self.operate(&Action::Transfer(name.into()), None, &mut |_| ()).map(drop)
+    }
+
+    /// As [`Log::snapshot`](crate::Log::snapshot), at the replica at this address.
+    pub fn snapshot(&self) -> Result<u64, OperationError> {
+        let Outcome::Slot(slot) = self.operate(&Action::Snapshot, None, &mut |_| ())? else { return Err(OperationError::Unsupported) };
+        Ok(slot)
+    }
+
+    /// As [`Log::backup`](crate::Log::backup). The state comes over the connection, and the file is on this machine.
+    pub fn backup(&self, file: impl AsRef<Path>) -> Result<Backup, OperationError> {
+        self.backup_with_progress(file, |_| ())
+    }
+
+    /// Like [`backup`](Admin::backup). The closure gets the number of bytes received, which starts again after a lost connection.
+    pub fn backup_with_progress(&self, file: impl AsRef<Path>, mut on_progress: impl FnMut(u64)) -> Result<Backup, OperationError> {
+        let Outcome::Backup(backup) = self.operate(&Action::StreamBackup, Some(file.as_ref()), &mut on_progress)? else {
+            return Err(OperationError::Unsupported);
+        };
+        Ok(backup)
+    }
+
+    /// As [`Log::reload_certificates`](crate::Log::reload_certificates), at the replica at this address.
+    pub fn reload_certificates(&self) -> Result<(), OperationError> {
+        self.operate(&Action::ReloadCertificates, None, &mut |_| ()).map(drop)
+    }
+
+    /// Begins again if the connection ends, as it does when the members change.
+    fn operate(&self, action: &Action, file: Option<&Path>, on_progress: &mut dyn FnMut(u64)) -> Answer {
+        let question = request(&self.access, &action.request().expect("a connection can ask for it"));
+        let mut attempt = || {
+            let writer = file.map(|file| Writer::create(&Environment::os(), file)).transpose()?;
+            let stream = heardof_net::ask_for_stream(&self.address, self.access.certificate.as_ref(), &question, SILENCE_TIMEOUT);
+            read_answers(stream.map_err(connection_error)?, writer, on_progress)
+        };
+        for _ in 0..RECONNECTS {
+            match attempt() {
+                Err(OperationError::Connection(error)) if is_reconnecting(&error) => std::thread::park_timeout(PAUSE),
+                answer => return answer,
+            }
+        }
+        attempt()
+    }
+}
+
+fn connection_error(error: io::Error) -> OperationError {
+    OperationError::Connection(match error.kind() {
+        ErrorKind::WouldBlock => io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}")),
+        ErrorKind::UnexpectedEof => {
+            io::Error::new(error.kind(), "the replica has closed the connection; it has stopped, or refuses the secret or certificate")
+        }
+        _ => error,
+    })
+}
+
+/// Reads what a replica sends until the operation has ended. The parts of a backup go to `writer`.
+pub(crate) fn read_answers(stream: impl Read, mut writer: Option<Writer>, on_progress: &mut dyn FnMut(u64)) -> Answer {
+    let invalid = |why: &str| OperationError::Connection(io::Error::new(ErrorKind::InvalidData, why));
+    let (mut stream, mut message) = (BufReader::new(stream), vec![]);
+    let (mut received, mut digest) = (0, 0);
+    loop {
+        let mut length = [0; 4];
+        stream.read_exact(&mut length).map_err(connection_error)?;
+        let length = u32::from_le_bytes(length) as usize;
+        if !(1 + 8..=MAX_MESSAGE_BYTES).contains(&length) {
+            return Err(invalid("the answer is not that of a replica; is this its client address, and does it use TLS?"));
+        }
+        message.resize(length, 0);
+        stream.read_exact(&mut message).map_err(connection_error)?;
+        let body = &message[1 + 8..];
+        let rest = body.strip_prefix(&u64::to_le_bytes(received));
+        match (message[0], rest, writer.as_mut()) {
+            (kind::MEMBERS, ..) if body == WAIT.as_bytes() => {}
+            (kind::MEMBERS, ..) => return parse_answer(&String::from_utf8_lossy(body)),
+            (kind::PART, Some(part), Some(writer)) => {
+                (received, digest) = (received + part.len() as u64, extend_checksum(digest, part));
+                writer.put(part)?;
+                on_progress(received);
+            }
+            (kind::END, Some(theirs), Some(_)) if theirs == digest.to_le_bytes() => {
+                return Ok(Outcome::Backup(writer.expect("it has just matched").finish()?));
+            }
+            _ => return Err(invalid("the answer was damaged on its way")),
+        }
+    }
+}
