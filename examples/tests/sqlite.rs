@@ -204,7 +204,7 @@ fn kills_and_a_replaced_replica_lose_nothing() {
     assert!(cluster.data.path().join("3/sqlite/state.1").exists(), "the new replica has installed one snapshot");
     restarts.sort();
     let (median, longest, memory) = (restarts[restarts.len() / 2], restarts[restarts.len() - 1], cluster.memory);
-    println!("{kills} kills, {answered} operations answered; restart: median {median:.0?}, longest {longest:.0?}; memory: {memory} MB");
+    println!("{kills} kills, {answered} operations answered; restart: median {median:.2?}, longest {longest:.2?}; memory: {memory} MB");
     assert!(answered > 10 * kills && memory <= MAX_MEMORY_MB);
 }
 

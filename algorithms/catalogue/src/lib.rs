@@ -169,6 +169,7 @@ fn benched(registry: Registry) -> Registry {
     #[cfg(not(debug_assertions))]
     let registry = registry
         .with_bench(Benched::new::<LastVoting<Value>>("last_voting", LEADER, input, |p| digest(&p.decision)))
-        .with_bench(Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| digest(&p.decision)));
+        .with_bench(Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| digest(&p.decision)))
+        .with_bench(Benched::new::<heardof_algorithms::Hotstuff<Value>>("hotstuff", &[], input, |p| digest(&p.decision)));
     registry
 }

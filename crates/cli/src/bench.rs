@@ -72,13 +72,17 @@ impl<'a> Loaded<'a> {
                 run: Box::new(|cluster, me, options, amount| entry.typed.load(cluster, me, options, amount)),
             });
         };
+        let mut parameters: Vec<_> = benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
+        // The number of faults, on which signatures depend, grows with n.
+        if benched.signs
+            && parameters.is_empty()
+            && let Ok(entry) = registry.running(benched.name)
+        {
+            parameters = Setup::of(entry, args)?.parameters;
+        }
         Ok(Loaded {
             name: benched.name.into(),
-            setup: Setup {
-                argument: benched.name,
-                parameters: benched.parameters.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
-                signs: benched.signs,
-            },
+            setup: Setup { argument: benched.name, parameters, signs: benched.signs },
             run: Box::new(|cluster, me, options, amount| Ok((benched.run)(cluster, me, options, amount)?)),
         })
     }

@@ -161,6 +161,16 @@ fn certificates_survive_restarts_from_records_and_from_journals() {
     }
 }
 
+/// HotStuff's first round sends to the leader, so the others would learn of the instance only when the leader announces its round.
+#[test]
+fn a_leader_that_proposes_calls_the_others_at_once() {
+    let mut leader = with_keys(Node::new(Config { park: false, ..config(0) }).unwrap(), 0);
+    leader.handle_start(0, &mut NoApp);
+    leader.handle_propose(0, 0, Faulty { f: 1 }, 7, &mut NoApp).unwrap();
+    let called: Vec<usize> = std::iter::from_fn(|| leader.poll_transmit(&mut vec![])).map(Pid::index).collect();
+    assert_eq!(called.len(), N - 1, "{called:?}");
+}
+
 #[test]
 fn a_record_with_the_signatures_of_another_cluster_is_refused() {
     let (_, disks) = decide(&|p| with_keys(Node::new(config(p)).unwrap(), p), usize::MAX);

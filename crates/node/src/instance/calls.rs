@@ -77,7 +77,7 @@ pub(crate) enum Asks {
     Nobody,
     /// The processes not heard in the previous round, which ended at its deadline.
     Unheard,
-    /// All: a round of the previous phase ended before enough processes were heard.
+    /// All: a round of the previous phase ended before enough processes were heard, or a coordinator begins an instance.
     Everybody,
     /// None, and the messages of the round are lost on purpose, because it is skipped or executed again.
     Muted,

@@ -253,6 +253,8 @@ impl<P: Process> Instance<P> {
             // one time-out apart for ever.
             _ if self.k == 0 && self.clock.take_cut_short() => Asks::Everybody,
             (None, true) => Asks::Unheard,
+            // Those that it sends nothing may not know of the instance, and its announcement would come only after a pause.
+            (None, false) if self.has_pacemaker() && self.round == 0 && self.ctx.is_coordinator() => Asks::Everybody,
             (None, false) => Asks::Nobody,
         };
         let has_liars = self.has_liars();
