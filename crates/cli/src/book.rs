@@ -49,6 +49,9 @@ chapters! {
     Addresses = "../../../docs/book/src/addresses.md";
     Recovery = "../../../docs/book/src/recovery.md";
     Embed = "../../../docs/book/src/embed.md";
+    StateOnDisk = "../../../docs/book/src/state-on-disk.md";
+    Retries = "../../../docs/book/src/retries.md";
+    Subscriptions = "../../../docs/book/src/subscriptions.md";
     Errors = "../../../docs/book/src/errors.md";
     Catalogue = "../../../docs/book/src/catalogue.md";
     Language = "../../../docs/book/src/language.md";

@@ -80,13 +80,12 @@ impl EventSink {
         self.callback = callback;
     }
 
-    /// `tracing` needs the names of fields at compile time, so the message has all details, and the common ones are fields, too.
+    /// `tracing` needs the names of fields at compile time, so the details are in the message.
     pub(crate) fn emit(&self, emitted: &Event) {
         let (replica, event, details) = (&*self.replica, emitted.event, Details(&emitted.fields));
-        let slot = emitted.fields.iter().find(|(name, _)| *name == "slot").and_then(|(_, slot)| slot.parse::<u64>().ok());
         match emitted.level {
-            Level::Info => tracing::info!(target: "heardof_log", replica, event, slot, "{event}{details}"),
-            Level::Warn => tracing::warn!(target: "heardof_log", replica, event, slot, "{event}{details}"),
+            Level::Info => tracing::info!(target: "heardof_log", replica, event, "{event}{details}"),
+            Level::Warn => tracing::warn!(target: "heardof_log", replica, event, "{event}{details}"),
         }
         (self.callback)(emitted);
     }

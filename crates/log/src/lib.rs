@@ -54,6 +54,9 @@
 //!
 //! Each answer is one that a single copy of the state could have given, at a moment between question and answer (linearizability).
 //!
+//! A state that keeps its own storage implements [`DiskState`]. [`Log::submit_once`] retries a command safely, and [`Log::subscribe`] follows
+//! the applied ones. [`Builder`] has the settings beyond a [`Config`].
+//!
 //! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and [`Protocol`] instead, and calls [`run()`].
 //!
 //! | module | has |

@@ -1,6 +1,6 @@
 //! Three replicas of a small state, in threads of this process.
 
-use heardof_log::{Config, Entry, Log, State};
+use heardof_log::{Answers, Config, Entry, Log, State};
 use heardof_net::reserve_addresses;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ pub struct Counters {
     pub text: u64,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Command {
     Add(String, u64),
     /// Takes what there is, and panics if that is too little: after it has changed the state.
@@ -26,6 +26,7 @@ pub enum Command {
 impl State for Counters {
     type Command = Command;
     type Answer = u64;
+    const ANSWERS: Answers<u64> = Answers::KEPT;
     fn apply(&mut self, command: Command, _entry: &Entry) -> u64 {
         match command {
             Command::Add(name, more) => {
