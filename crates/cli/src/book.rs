@@ -41,6 +41,7 @@ chapters! {
     StoreMonitoring = "../../../docs/book/src/store-monitoring.md";
     StoreUpgrade = "../../../docs/book/src/store-upgrade.md";
     StoreMembers = "../../../docs/book/src/store-members.md";
+    StoreBackup = "../../../docs/book/src/store-backup.md";
     StoreLimits = "../../../docs/book/src/store-limits.md";
     StoreRedis = "../../../docs/book/src/store-redis.md";
     StateMachine = "../../../docs/book/src/state-machine.md";

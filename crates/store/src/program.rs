@@ -1,5 +1,6 @@
 //! The program `heardof-store`: it runs the task that its command line asks for.
 
+mod backup;
 mod config;
 mod error;
 mod lines;
@@ -44,10 +45,12 @@ pub fn main() -> ExitCode {
 
 fn run(task: Task) -> Result<(), Error> {
     match task {
-        Task::Serve { config, start } => serve::serve(config, start),
+        Task::Serve { config, start, listen } => serve::serve(config, start, listen),
         Task::Request { address, access, request } => {
             requests::send(&Admin::new(&access, address.clone()), &request).map_err(|source| Error::Request { address, source })
         }
+        Task::Restore { file, config } => backup::restore(&file, config),
+        Task::VerifyBackup { file } => backup::verify(&file),
         Task::Recover { folder, config } => recover(&folder, &config),
         Task::Certify { folder, replicas } => certify(&folder, &replicas),
     }

@@ -23,6 +23,8 @@ pub fn read(path: &Path) -> Result<Settings, Error> {
         id: file.id.map(|id| id.to_string()),
         peers: Some(list(|replica| replica.name.as_ref().map_or(String::new(), |name| format!("{name}=")) + &replica.peers.to_string())),
         clients: Some(list(|replica| replica.clients.to_string())),
+        listen_peers: file.listen_peers.map(|address| address.to_string()),
+        listen_clients: file.listen_clients.map(|address| address.to_string()),
         storage: file.storage.map(resolve),
         password: file.password.map(resolve),
         certificates: file.certificates.map(resolve),
@@ -39,6 +41,10 @@ struct File {
     timeout: Option<String>,
     #[serde(default, deserialize_with = "time")]
     compare: Option<String>,
+    #[serde(default, deserialize_with = "optional_address")]
+    listen_peers: Option<Address>,
+    #[serde(default, deserialize_with = "optional_address")]
+    listen_clients: Option<Address>,
     storage: Option<PathBuf>,
     password: Option<PathBuf>,
     certificates: Option<PathBuf>,
@@ -57,6 +63,10 @@ struct Replica {
 
 fn address<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Address, D::Error> {
     String::deserialize(from)?.parse().map_err(de::Error::custom)
+}
+
+fn optional_address<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<Address>, D::Error> {
+    address(from).map(Some)
 }
 
 /// A number or a string such as "2s", in the form of the command line.

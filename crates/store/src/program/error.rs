@@ -1,6 +1,6 @@
 //! Why the program exits with code 2.
 
-use heardof_log::Address;
+use heardof_log::{Address, BackupError, OperationError, RestoreError};
 use heardof_net::NetError;
 use std::io;
 use std::path::PathBuf;
@@ -18,6 +18,8 @@ pub enum Error {
     Replicas(String),
     #[error("{option}: expected {expected}")]
     Combination { option: &'static str, expected: &'static str },
+    #[error("{0} and {1} are different commands: expected one of them")]
+    Conflict(&'static str, &'static str),
     #[error("{}: {source}", path.display())]
     ReadConfig { path: PathBuf, source: io::Error },
     #[error("{}:{line}: {problem}", path.display())]
@@ -29,7 +31,20 @@ pub enum Error {
     #[error("cannot install a signal handler: {0}")]
     Signal(io::Error),
     #[error("{address}: {source}")]
-    Request { address: Address, source: io::Error },
+    Request { address: Address, source: RequestError },
+    #[error(transparent)]
+    Backup(#[from] BackupError),
+    #[error(transparent)]
+    Restore(#[from] RestoreError),
     #[error(transparent)]
     Replica(#[from] NetError),
+}
+
+/// Why a request to a running replica failed.
+#[derive(Debug, thiserror::Error)]
+pub enum RequestError {
+    #[error(transparent)]
+    Membership(#[from] io::Error),
+    #[error(transparent)]
+    Operation(#[from] OperationError),
 }

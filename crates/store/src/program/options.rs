@@ -2,7 +2,7 @@
 
 use super::config;
 use super::error::Error;
-use super::settings::{Settings, address};
+use super::settings::{Listen, Settings, address, required};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use heardof_log::admin::Access;
@@ -15,7 +15,11 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOL
        heardof-store --config FILE [--id NUMBER] ..
        heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS --storage FOLDER [--timeout MILLISECONDS]
        heardof-store --follow ADDRESS --peers ADDRESS --clients ADDRESS
-       heardof-store --members ADDRESS [--remove NAME]
+       heardof-store --members ADDRESS [--remove NAME | --transfer-leader NAME]
+       heardof-store --snapshot ADDRESS | --reload-certificates ADDRESS
+       heardof-store --backup ADDRESS --to FILE
+       heardof-store --verify-backup FILE
+       heardof-store --restore FILE --peers ADDRESS --clients ADDRESS --storage FOLDER
        heardof-store --recover FOLDER --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..";
 
@@ -30,16 +34,19 @@ Every replica has the whole state in memory. With --storage a command is answere
 and all replicas may stop at once. Without it, a restarted replica fetches the state from the others: at least half of all
 replicas must still have it.
 SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over leadership.
+SIGHUP makes a replica with --certificates read them again.
 Events are logged to standard output, one per line, as key=value pairs.
 Exit codes: 2 usage, environment, data that is damaged or of another cluster, or a state that differs from that of the others";
 
 /// What the program does.
 #[derive(Debug)]
 pub enum Task {
-    Serve { config: Config, start: Start },
+    Serve { config: Config, start: Start, listen: Listen },
     Request { address: Address, access: Access, request: Request },
     Recover { folder: String, config: Config },
     Certify { folder: String, replicas: Config },
+    Restore { file: String, config: Config },
+    VerifyBackup { file: String },
 }
 
 /// What the program asks of a running replica.
@@ -47,6 +54,10 @@ pub enum Task {
 pub enum Request {
     Members,
     Remove { name: String },
+    TransferLeader { name: String },
+    Snapshot,
+    Backup { file: String },
+    ReloadCertificates,
 }
 
 /// One replica of a key-value store: any Redis client can use any replica.
@@ -79,11 +90,32 @@ struct Requests {
     /// With --members: remove the replica with this name; it then exits
     #[arg(long, value_name = "NAME")]
     remove: Option<String>,
+    /// With --members: make the replica with this name the leader
+    #[arg(long, value_name = "NAME")]
+    transfer_leader: Option<String>,
+    /// Make that replica write a snapshot to its folder, which replaces its journals
+    #[arg(long, value_name = "ADDRESS")]
+    snapshot: Option<String>,
+    /// Fetch a backup with every write that was acknowledged before this command began
+    #[arg(long, value_name = "ADDRESS")]
+    backup: Option<String>,
+    /// With --backup: the file to write, on this machine
+    #[arg(long, value_name = "FILE")]
+    to: Option<String>,
+    /// Make that replica read its certificates again, as SIGHUP does, and report the result
+    #[arg(long, value_name = "ADDRESS")]
+    reload_certificates: Option<String>,
 }
 
 #[derive(clap::Args, Debug)]
-#[command(next_help_heading = "Commands on folders")]
+#[command(next_help_heading = "Commands on files and folders")]
 struct Offline {
+    /// Create a new cluster from this backup in the empty folder --storage; --peers and --clients are its only member's addresses
+    #[arg(long, value_name = "FILE")]
+    restore: Option<String>,
+    /// Check that this backup is complete and undamaged
+    #[arg(long, value_name = "FILE")]
+    verify_backup: Option<String>,
     /// After most disks are lost: make the stopped replica in this folder the only member. Writes it lacks are lost
     #[arg(long, value_name = "FOLDER")]
     recover: Option<String>,
@@ -112,10 +144,18 @@ impl Options {
 
     /// Reads the files that the task needs, and validates the values that it uses.
     pub fn task(self) -> Result<Task, Error> {
+        self.check_commands()?;
         let defaults = self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
         let settings = self.settings.or(defaults.unwrap_or_default());
         if let Some(folder) = self.offline.certify {
             return Ok(Task::Certify { folder, replicas: settings.replicas()? });
+        }
+        if let Some(file) = self.offline.verify_backup {
+            return Ok(Task::VerifyBackup { file });
+        }
+        if let Some(file) = self.offline.restore {
+            let storage = Some(required("--storage", &settings.storage)?.into());
+            return Ok(Task::Restore { file, config: Config { storage, ..settings.replicas()? } });
         }
         if let Some((address, request)) = self.requests.request()? {
             let access = Access::of(&settings.secret()?, settings.certificates.as_ref().map(Path::new))?;
@@ -125,16 +165,65 @@ impl Options {
         let config = settings.replica(&start)?;
         Ok(match self.offline.recover {
             Some(folder) => Task::Recover { config: Config { storage: Some((&folder).into()), ..config }, folder },
-            None => Task::Serve { config, start },
+            None => Task::Serve { config, start, listen: settings.listen()? },
         })
+    }
+
+    /// Refuses an option that would be ignored. Among the commands of `ranked`, scripts may rely on the order in [`Options::task`].
+    fn check_commands(&self) -> Result<(), Error> {
+        let Options { requests, offline, .. } = self;
+        if requests.to.is_some() && requests.backup.is_none() {
+            return Err(Error::Combination { option: "--to", expected: "--backup with it" });
+        }
+        if requests.transfer_leader.is_some() && requests.members.is_none() {
+            return Err(Error::Combination { option: "--transfer-leader", expected: "--members with it, for the address of any replica" });
+        }
+        let exclusive = given([
+            ("--transfer-leader", requests.transfer_leader.is_some()),
+            ("--snapshot", requests.snapshot.is_some()),
+            ("--backup", requests.backup.is_some()),
+            ("--reload-certificates", requests.reload_certificates.is_some()),
+            ("--restore", offline.restore.is_some()),
+            ("--verify-backup", offline.verify_backup.is_some()),
+        ]);
+        let ranked = given([
+            ("--certify", offline.certify.is_some()),
+            ("--remove", requests.remove.is_some()),
+            ("--members", requests.members.is_some() && requests.transfer_leader.is_none()),
+            ("--recover", offline.recover.is_some()),
+            ("--join", self.join.is_some()),
+            ("--follow", self.follow.is_some()),
+        ]);
+        match (&exclusive[..], &ranked[..]) {
+            ([first, second, ..], _) | ([first], [second, ..]) => Err(Error::Conflict(first, second)),
+            _ => Ok(()),
+        }
     }
 }
 
 impl Requests {
     fn request(self) -> Result<Option<(Address, Request)>, Error> {
-        let request = self.remove.map_or(Request::Members, |name| Request::Remove { name });
+        if let Some(address) = address("--snapshot", &self.snapshot)? {
+            return Ok(Some((address, Request::Snapshot)));
+        }
+        if let Some(address) = address("--backup", &self.backup)? {
+            return Ok(Some((address, Request::Backup { file: required("--to", &self.to)?.into() })));
+        }
+        if let Some(address) = address("--reload-certificates", &self.reload_certificates)? {
+            return Ok(Some((address, Request::ReloadCertificates)));
+        }
+        let request = match (self.remove, self.transfer_leader) {
+            (Some(name), _) => Request::Remove { name },
+            (None, Some(name)) => Request::TransferLeader { name },
+            (None, None) => Request::Members,
+        };
         Ok(address("--members", &self.members)?.map(|address| (address, request)))
     }
+}
+
+/// The names of the options that are on the command line.
+fn given(options: impl IntoIterator<Item = (&'static str, bool)>) -> Vec<&'static str> {
+    options.into_iter().filter_map(|(name, is_given)| is_given.then_some(name)).collect()
 }
 
 /// How the replica enters the cluster.

@@ -1,11 +1,12 @@
 //! Sends an operator's request to a running replica, and prints the result.
 
+use super::backup;
+use super::error::RequestError;
 use super::options::Request;
 use heardof_log::admin::Admin;
 use heardof_log::{Location, Members, Progress, Role};
-use std::io;
 
-pub fn send(admin: &Admin, request: &Request) -> io::Result<()> {
+pub fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
     match request {
         Request::Members => {
             let progress = admin.progress()?;
@@ -18,6 +19,16 @@ pub fn send(admin: &Admin, request: &Request) -> io::Result<()> {
                 eprintln!("warning: {name} is not a member");
             }
             print_members(&admin.remove(name)?, &progress);
+        }
+        Request::TransferLeader { name } => {
+            admin.transfer_leadership(name)?;
+            println!("{name} is the leader");
+        }
+        Request::Snapshot => println!("wrote a snapshot at slot {}", admin.snapshot()?),
+        Request::Backup { file } => backup::fetch(admin, file)?,
+        Request::ReloadCertificates => {
+            admin.reload_certificates()?;
+            println!("reloaded the certificates");
         }
     }
     Ok(())

@@ -2,24 +2,37 @@
 
 use super::error::Error;
 use super::lines::Lines;
+use super::settings::Listen;
 use crate::{Resp, Store};
 use heardof_log::{Builder, Config, Event, Start, events};
-use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use std::ffi::c_int;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Returns when the replica is stopped by a signal, is removed, or fails.
-pub fn serve(config: Config, start: Start) -> Result<(), Error> {
+pub fn serve(config: Config, start: Start, listen: Listen) -> Result<(), Error> {
     let stop = flag_of(&[SIGTERM, SIGINT])?;
+    // Without certificates there is nothing to reload, and closing the terminal ends the replica.
+    let reload = flag_of(if config.certificates.is_some() { &[SIGHUP] } else { &[] })?;
     let lines = Arc::new(Lines::to(std::io::stdout()));
     let log = {
         let lines = lines.clone();
         move |event: &Event| lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
     };
-    log(&start_event(&config));
+    log(&start_event(&config, &listen));
     let protocol = Resp(config.secret.clone());
-    let builder = Builder::new(config).start(start).on_event(log.clone()).stop_when(move || stop.load(Ordering::Relaxed));
+    let mut builder = Builder::new(config)
+        .start(start)
+        .on_event(log.clone())
+        .stop_when(move || stop.load(Ordering::Relaxed))
+        .reload_certificates_when(move || reload.swap(false, Ordering::Relaxed));
+    if let Some(address) = listen.peers {
+        builder = builder.listen_for_peers(address);
+    }
+    if let Some(address) = listen.clients {
+        builder = builder.listen_for_clients(address);
+    }
     let served = builder.run(Store::default(), protocol);
     if served.is_ok() {
         log(&Event::info("ended"));
@@ -37,8 +50,12 @@ fn flag_of(signals: &[c_int]) -> Result<Arc<AtomicBool>, Error> {
     Ok(flag)
 }
 
-fn start_event(config: &Config) -> Event {
+fn start_event(config: &Config, listen: &Listen) -> Event {
     let Config { me, peer_addresses, client_addresses, storage, certificates, .. } = config;
     let event = Event::info("starts").with("clients", &client_addresses[*me]).with("peers", &peer_addresses[*me]);
-    event.with("replicas", peer_addresses.len()).with("disk", storage.is_some()).with("tls", certificates.is_some())
+    let mut event = event.with("replicas", peer_addresses.len()).with("disk", storage.is_some()).with("tls", certificates.is_some());
+    for (name, address) in [("listen_clients", &listen.clients), ("listen_peers", &listen.peers)] {
+        event.fields.extend(address.as_ref().map(|address| (name, address.to_string())));
+    }
+    event
 }

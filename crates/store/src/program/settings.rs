@@ -21,6 +21,12 @@ pub struct Settings {
     /// The addresses at which the replicas accept clients
     #[arg(long, value_name = "ADDRESS,..")]
     pub clients: Option<String>,
+    /// Where this replica listens for other replicas, if not at its entry of --peers, such as 0.0.0.0:7100
+    #[arg(long, value_name = "ADDRESS")]
+    pub listen_peers: Option<String>,
+    /// Where this replica listens for clients, if not at its entry of --clients
+    #[arg(long, value_name = "ADDRESS")]
+    pub listen_clients: Option<String>,
     /// The folder for this replica's journals and snapshots
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<String>,
@@ -38,6 +44,13 @@ pub struct Settings {
     pub compare: Option<String>,
 }
 
+/// The addresses that a replica binds in place of those that it advertises.
+#[derive(Debug)]
+pub struct Listen {
+    pub peers: Option<Address>,
+    pub clients: Option<Address>,
+}
+
 impl Settings {
     /// Takes the values that are not set from `defaults`.
     pub fn or(self, defaults: Settings) -> Settings {
@@ -45,6 +58,8 @@ impl Settings {
             id: self.id.or(defaults.id),
             peers: self.peers.or(defaults.peers),
             clients: self.clients.or(defaults.clients),
+            listen_peers: self.listen_peers.or(defaults.listen_peers),
+            listen_clients: self.listen_clients.or(defaults.listen_clients),
             storage: self.storage.or(defaults.storage),
             password: self.password.or(defaults.password),
             certificates: self.certificates.or(defaults.certificates),
@@ -73,6 +88,10 @@ impl Settings {
             certificates: self.certificates.as_ref().map(Into::into),
             ..defaults
         })
+    }
+
+    pub fn listen(&self) -> Result<Listen, Error> {
+        Ok(Listen { peers: address("--listen-peers", &self.listen_peers)?, clients: address("--listen-clients", &self.listen_clients)? })
     }
 
     /// The content of the password file; empty without one.

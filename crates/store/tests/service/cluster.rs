@@ -94,6 +94,20 @@ impl Cluster {
         assert!(sent.is_ok_and(|status| status.success()), "kill {signal}");
     }
 
+    /// Reads the log of a replica up to the next event of this name.
+    pub fn wait_for_event(&mut self, id: usize, event: &str) {
+        let (log, wanted) = (self.replicas[id].stdout.take().expect("it is piped"), format!("event={event}"));
+        let (sender, found) = std::sync::mpsc::channel();
+        std::thread::spawn(move || {
+            let mut log = BufReader::new(log);
+            let is_logged = log.by_ref().lines().map_while(Result::ok).any(|line| line.split(' ').any(|word| word == wanted));
+            // The test may have given up.
+            let _ = sender.send(is_logged.then(|| log.into_inner()));
+        });
+        self.replicas[id].stdout = found.recv_timeout(PATIENCE).ok().flatten();
+        assert!(self.replicas[id].stdout.is_some(), "replica {id} logs {event}");
+    }
+
     /// The first replica that reports that it leads.
     pub fn leader(&self) -> usize {
         let until = now() + PATIENCE;
@@ -118,6 +132,22 @@ pub fn spawned(command: &mut Command) -> Child {
     BufReader::new(replica.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it speaks");
     assert!(line.contains("event=starts"), "{line}");
     replica
+}
+
+/// The standard output of a command that exits with code 0.
+#[track_caller]
+pub fn succeeds(command: &mut Command) -> String {
+    let output = command.output().expect("it starts");
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    String::from_utf8_lossy(&output.stdout).into()
+}
+
+/// The message of a command that exits with code 2.
+#[track_caller]
+pub fn fails(command: &mut Command) -> String {
+    let output = command.output().expect("it starts");
+    assert_eq!(output.status.code(), Some(2), "{command:?}: {output:?}");
+    String::from_utf8_lossy(&output.stderr).into()
 }
 
 impl Drop for Cluster {
@@ -158,6 +188,11 @@ impl Client {
     /// Sends a line and reads one; `None` if the outcome is unknown.
     pub fn ask(&mut self, request: &str) -> Option<String> {
         self.0.get_mut().write_all(format!("{request}\r\n").as_bytes()).ok()?;
+        self.line()
+    }
+
+    /// The next line of an answer.
+    pub fn line(&mut self) -> Option<String> {
         let mut answer = String::new();
         self.0.read_line(&mut answer).ok().filter(|read| *read > 0)?;
         Some(answer.trim_end().to_string())
@@ -247,7 +282,7 @@ pub fn work(client_addresses: &[SocketAddr], first: usize, start: Instant, end: 
 }
 
 /// Ends the load, also when a test fails: its clients would be waited for for ever.
-struct Ends<'a>(&'a AtomicBool);
+pub struct Ends<'a>(pub &'a AtomicBool);
 
 impl Drop for Ends<'_> {
     fn drop(&mut self) {

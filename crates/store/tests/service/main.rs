@@ -1,5 +1,6 @@
 //! Real replicas in processes of their own, and what their clients see whatever happens.
 
+mod backup;
 mod behind;
 #[path = "../../../../fuzz/src/clients.rs"]
 mod clients;
@@ -16,6 +17,7 @@ mod moves;
 mod operate;
 #[path = "../../../../fuzz/src/replay.rs"]
 mod replay;
+mod requests;
 mod rescue;
 mod snapshots;
 mod soak;

@@ -1,6 +1,6 @@
 //! Operating replicas: the configuration file, certificates, signals, metrics.
 
-use crate::cluster::{Client, Cluster, PATIENCE, eventually, folder, now, silence, spawned, under_load};
+use crate::cluster::{Client, Cluster, PATIENCE, STORE, eventually, folder, now, silence, spawned, succeeds, under_load};
 use heardof_linear::broken;
 use heardof_log::{admin, certificate_names};
 use heardof_net::Access;
@@ -113,4 +113,10 @@ fn a_wrong_word_is_an_error() {
     let ended =
         Command::new(env!("CARGO_BIN_EXE_heardof-store")).args(["--colour", "red"]).stdout(Stdio::null()).output().expect("it starts");
     assert!(ended.status.code() == Some(2) && String::from_utf8_lossy(&ended.stderr).contains("--colour: expected one of --id"));
+}
+
+#[test]
+fn the_version_and_the_help_are_no_errors() {
+    assert_eq!(succeeds(Command::new(STORE).arg("--version")), concat!("heardof-store ", env!("CARGO_PKG_VERSION"), "\n"));
+    assert!(succeeds(&mut Command::new(STORE)).contains("Usage: heardof-store --id NUMBER"));
 }

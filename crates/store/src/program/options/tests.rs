@@ -22,6 +22,8 @@ fn outcome(line: &str) -> String {
         Ok(Ok(Task::Request { address, request, .. })) => format!("{request:?} at {address}"),
         Ok(Ok(Task::Recover { config, .. })) => format!("recover {}", replica(&config)),
         Ok(Ok(Task::Certify { folder, replicas })) => format!("certify {} in {folder}", replicas.peer_addresses.len()),
+        Ok(Ok(Task::Restore { file, config })) => format!("restore {file} as {}", replica(&config)),
+        Ok(Ok(Task::VerifyBackup { file })) => format!("verify {file}"),
         Ok(Err(error)) => format!("error: {error}"),
         Err(error) => error.to_string(),
     }
@@ -98,5 +100,27 @@ fn conventional_forms_are_accepted() {
         ("--version", concat!("heardof-store ", env!("CARGO_PKG_VERSION"))),
         ("--id=1 --peers=a=db1:1,b=db2:1 --clients=db1:2,db2:2", "serve 1 of 2"),
         ("--id 0 TWO --timeout 2s --compare=5m", "serve 0 of 2 in None, 2s, 300s"),
+    ]);
+}
+
+#[test]
+fn an_operation_is_never_ignored() {
+    begin_with(&[
+        ("--members db1:2 --transfer-leader a", "TransferLeader { name: \"a\" } at db1:2"),
+        ("--storage /data --config FILE --snapshot db1:2", "Snapshot at db1:2"),
+        ("--backup db1:2 --to copy", "Backup { file: \"copy\" } at db1:2"),
+        ("--reload-certificates db1:2", "ReloadCertificates at db1:2"),
+        ("--verify-backup copy", "verify copy"),
+        ("--config FILE --id 2 --restore copy ONE", "restore copy as 0 of 1 in Some(\"deploy/data\")"),
+        ("--restore copy ONE", "error: --storage is missing"),
+        ("--backup db1:2", "error: --to is missing"),
+        ("--backup copy --to db1:2", "error: --backup copy: expected an address"),
+        ("--config FILE --to copy", "error: --to: expected --backup"),
+        ("--config FILE --transfer-leader a", "error: --transfer-leader: expected --members"),
+        ("--members db1:2 --transfer-leader a --remove b", "error: --transfer-leader and --remove are different commands"),
+        ("--members db1:2 --snapshot db1:2", "error: --snapshot and --members are different commands"),
+        ("--snapshot db1:2 --backup db1:2 --to copy", "error: --snapshot and --backup are different commands"),
+        ("--restore copy --join db1:2 ONE --storage data", "error: --restore and --join are different commands"),
+        ("--id 0 TWO --listen-peers 7100", "error: --listen-peers 7100: expected an address"),
     ]);
 }

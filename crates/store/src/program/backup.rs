@@ -1,0 +1,44 @@
+//! The commands on backups: `--backup`, `--verify-backup` and `--restore`.
+
+use super::error::Error;
+use crate::Store;
+use heardof_log::admin::Admin;
+use heardof_log::{Backup, Builder, Config, OperationError, events};
+use heardof_net::Deadline;
+use std::io::Write;
+use std::time::Duration;
+
+/// The least time between two lines of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reports progress on standard error: when the first bytes arrive, and then once in each interval.
+pub fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
+    let mut next_report = Deadline::after(Duration::ZERO);
+    let backup = admin.backup_with_progress(file, |bytes| {
+        if next_report.remaining().is_none() {
+            // A closed terminal must not abort the backup.
+            let _ = writeln!(std::io::stderr(), "{file}: received {:.1} MB", bytes as f64 / f64::from(1 << 20));
+            next_report = Deadline::after(PROGRESS_INTERVAL);
+        }
+    })?;
+    println!("{file}: {}", describe(&backup));
+    Ok(())
+}
+
+pub fn verify(file: &str) -> Result<(), Error> {
+    println!("{file}: {}", describe(&Backup::verify(file)?));
+    Ok(())
+}
+
+pub fn restore(file: &str, config: Config) -> Result<(), Error> {
+    let restored = Builder::new(config).restore_machine(file, Store::default())?;
+    println!("{file}: {}", describe(&restored.backup));
+    println!("restored as the new cluster {}. Start this replica with --id 0, then add others with --join", restored.cluster);
+    Ok(())
+}
+
+fn describe(backup: &Backup) -> String {
+    let cluster = backup.cluster.map(|cluster| format!(" of cluster {cluster}")).unwrap_or_default();
+    let date = events::date(backup.time.as_millis() as u64);
+    format!("backup{cluster} at slot {}, {date}, {} bytes", backup.slot, backup.bytes)
+}
