@@ -61,4 +61,7 @@ fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
         }
         log.close().wait().expect("it ends");
     }
+    Builder::new(configs[0].clone()).keep_entries(1 << 20).recover(Counters::default()).expect("it has a log");
+    let next = keeping(&configs, 1 << 20)[0].subscribe(position).try_next();
+    assert!(matches!(next, Err(SubscriptionError::Lagged { .. })), "a recovery may have lost what the subscriber has seen: {next:?}");
 }

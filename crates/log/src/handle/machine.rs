@@ -16,6 +16,7 @@ use crate::environment::Environment;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::Committed;
+use crate::replica::SKIPPED_SLOTS;
 use crate::{Event, Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -72,7 +73,9 @@ impl<S: Replicated> Machine<S> {
     /// The executor has a state that precedes the current slot, and this is its head.
     fn take_head(&mut self, head: Head) {
         self.head = head;
-        let last_index = self.head.last_index.unwrap_or(self.index);
+        // After a recovery or a restore, subscribers may have seen commands that are gone, so none may resume.
+        let is_same_history = |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
+        let last_index = self.head.last_index.filter(is_same_history).unwrap_or(self.index);
         self.head.last_index = self.entries.are_kept().then_some(last_index);
         self.entries.skip_to(last_index);
         let mut requests = self.requests.borrow_mut();

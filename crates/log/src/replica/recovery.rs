@@ -28,7 +28,8 @@ pub const VOTES: u8 = 0b0010;
 
 /// How many slots and epochs a cluster skips that goes on from one disk. The lost replicas may have come further than that disk knows; if one
 /// returns, it has to be behind, and to take the whole state.
-const SKIPPED: (u64, u64) = (1 << 40, 1000);
+pub(crate) const SKIPPED_SLOTS: u64 = 1 << 40;
+const SKIPPED_EPOCHS: u64 = 1000;
 
 /// The durable state of a process in one slot.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -193,9 +194,9 @@ impl<S: StateMachine> Replica<S> {
         while let Some(vote) = self.recovery.votes.remove(&self.applied).filter(|vote| vote.epoch == self.membership.epoch) {
             self.replay([(self.applied, vote.x)].into());
         }
-        let (kept, epoch) = (self.applied, self.membership.epoch + SKIPPED.1);
-        self.decisions.skip(kept, SKIPPED.0);
-        self.applied += SKIPPED.0;
+        let (kept, epoch) = (self.applied, self.membership.epoch + SKIPPED_EPOCHS);
+        self.decisions.skip(kept, SKIPPED_SLOTS);
+        self.applied += SKIPPED_SLOTS;
         self.recovery = Recovery { participation: Participation::From(self.applied), ..Recovery::default() };
         self.membership.members = Members { epoch, list: vec![own] };
         self.membership.standing.ticket = None;
