@@ -27,6 +27,9 @@ use std::time::Duration;
 
 /// How long processes wait for each other.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// With signatures, a round waits for those of all instances in flight. Its time-out has so much for each instance and process, up to a limit.
+const SIGNING_TIME: Duration = Duration::from_millis(1);
+const MAX_SIGNING_TIME: Duration = Duration::from_secs(60);
 
 type RunLoaded<'a> = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, Failure> + 'a;
 
@@ -162,7 +165,8 @@ fn curves(title: &str, rows: &[Row]) -> Plot {
 fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(file)?;
     let options = ServeOptions { storage: args.storage.clone(), ..ServeOptions::new(1) };
-    let amount = Load { proposer: Pid::new(0), in_flight: args.in_flight[0], lasts: args.lasts, patience: PATIENCE };
+    let amount =
+        Load { proposer: Pid::new(0), in_flight: args.in_flight[0], lasts: args.lasts, patience: PATIENCE.max(cluster.round_timeout) };
     let found = (benched.run)(&cluster, cluster.process(me)?, &options, amount)?;
     let signing = SigningCost::measure(&cluster, cluster.process(me)?)?;
     let quantile = |q: f64| found.latency.value_at_quantile(q);
@@ -199,7 +203,8 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
     std::fs::create_dir_all(&folder).map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
     let file = folder.join("cluster.toml");
     let addresses = heardof_net::reserve_addresses(args.n).map_err(|e| Failure::usage(format!("no free port: {e}")))?;
-    std::fs::write(&file, cluster_file(benched, args, &addresses)).map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
+    std::fs::write(&file, cluster_file(benched, args, in_flight, &addresses))
+        .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
     crate::run::secure(args.transport, benched.signs, &file)?;
     let own = std::env::current_exe().map_err(|e| Failure::usage(format!("cannot find this executable: {e}")))?;
     let spawn = |id: usize| -> Result<Child, Failure> {
@@ -226,10 +231,14 @@ fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Ro
     Ok(Row { in_flight, processes, problems })
 }
 
-fn cluster_file(benched: &Setup<'_>, args: &args::Bench, addresses: &[SocketAddr]) -> String {
+fn cluster_file(benched: &Setup<'_>, args: &args::Bench, in_flight: u64, addresses: &[SocketAddr]) -> String {
     let mut out = format!("cluster = \"bench-{}\"\ntransport = \"{}\"\n", std::process::id(), args.transport);
     // All processes are this command's own.
     let _ = writeln!(out, "assume = [\"{AUTHENTIC_LINKS}\"]");
+    let signing = SIGNING_TIME.saturating_mul(in_flight.saturating_mul(args.n as u64).try_into().unwrap_or(u32::MAX)).min(MAX_SIGNING_TIME);
+    if benched.signs && signing > heardof_net::cluster::DEFAULT_ROUND_TIMEOUT {
+        let _ = writeln!(out, "round_timeout = \"{}ms\"", signing.as_millis());
+    }
     if args.storage.is_some() {
         let _ = writeln!(out, "recovery = \"{}\"", Recovery::Disk);
     }
@@ -260,7 +269,10 @@ impl Row {
     /// The share of signatures in that, if there are any.
     fn signing(&self) -> Option<String> {
         let sum = |field: &str| -> Option<f64> {
-            self.processes.iter().map(|p| Some(p["signing"][field].as_f64()? / p["decided"].as_f64()?.max(1.0))).sum()
+            self.processes
+                .iter()
+                .map(|p| Some(p["signing"][field].as_f64()? / p["decided"].as_f64().filter(|decided| *decided > 0.0)?))
+                .sum()
         };
         let (signed, verified, alone) = (sum("signed")?, sum("verified")?, sum("cpu_seconds").filter(|cpu| *cpu > 0.0)? * 1e6);
         Some(format!(

@@ -65,6 +65,7 @@ struct Bench<'a, P: Process> {
     workload: &'a Workload<P>,
     parameters: P::Parameters,
     me: Pid,
+    round_timeout: Duration,
     /// All instances before are decided here.
     floor: InstanceId,
     /// Whether those that follow are.
@@ -102,6 +103,7 @@ pub fn load<P: Process>(
         workload,
         parameters: cluster.parameters()?,
         me,
+        round_timeout: cluster.round_timeout,
         floor: 0,
         decided: VecDeque::new(),
         halted: BTreeSet::new(),
@@ -193,7 +195,9 @@ impl<P: Process> Service<P> for Bench<'_, P> {
             self.propose(node, now);
         }
         let Some((begun, _)) = self.begun else { return now < nanos(self.load.patience) };
-        let is_quiet = now - self.heard.1 >= nanos(QUIET);
+        // While instances run, a peer may be busy for a whole round.
+        let quiet = if node.live() > 0 { QUIET.max(self.round_timeout) } else { QUIET };
+        let is_quiet = now - self.heard.1 >= nanos(quiet);
         now - begun < nanos(self.load.lasts) || !is_quiet && now - begun < nanos(self.load.lasts + self.load.patience)
     }
 
