@@ -11,9 +11,9 @@ use std::time::Duration;
 /// The least time between two lines of progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Reports progress on standard error: when the first bytes arrive, and then once in each interval.
+/// Reports progress on standard error, so that standard output has only the result.
 pub fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
-    let mut next_report = Deadline::after(Duration::ZERO);
+    let mut next_report = Deadline::after(PROGRESS_INTERVAL);
     let backup = admin.backup_with_progress(file, |bytes| {
         if next_report.remaining().is_none() {
             // A closed terminal must not abort the backup.
@@ -39,6 +39,7 @@ pub fn restore(file: &str, config: Config) -> Result<(), Error> {
 
 fn describe(backup: &Backup) -> String {
     let cluster = backup.cluster.map(|cluster| format!(" of cluster {cluster}")).unwrap_or_default();
-    let date = events::date(backup.time.as_millis() as u64);
+    // The clock of the log starts with its first command.
+    let date = if backup.time.is_zero() { "before any command".into() } else { events::date(backup.time.as_millis() as u64) };
     format!("backup{cluster} at slot {}, {date}, {} bytes", backup.slot, backup.bytes)
 }
