@@ -55,4 +55,12 @@ heardof_core::bugs! {
     BackupUnsynced "backup-unsynced",
     /// A restored cluster has the identity of the old one.
     RestoreKeepsIdentity "restore-keeps-identity",
+    /// Journals are deleted although the state on disk that replaces them is not synced.
+    CheckpointUnsynced "checkpoint-unsynced",
+    /// A state on disk does not store the request ids of its batches.
+    RequestIdsUnstored "request-ids-unstored",
+    /// A request that is reported as cancelled is submitted.
+    CancelIgnored "cancel-ignored",
+    /// A subscriber is not told that a snapshot has replaced entries.
+    GapUnreported "gap-unreported",
 }

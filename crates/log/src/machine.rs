@@ -43,6 +43,8 @@ pub struct Committed {
     pub(crate) slot: u64,
     /// The head of the replica's snapshot at that slot; empty before the first commit.
     pub(crate) head: Vec<u8>,
+    /// The life of the replica that has committed it, which is another one after a snapshot was installed.
+    pub(crate) life: u64,
     /// The length of the commands since.
     pub(crate) open_bytes: usize,
 }

@@ -20,6 +20,8 @@ const GRANULARITY: u64 = 1000;
 pub(crate) struct Completed {
     clients: BTreeMap<String, Client>,
     by_expiry: BTreeSet<(u64, String)>,
+    /// The clients with a [`renewal`](Client::renewal).
+    renewing: Vec<String>,
     /// How many requests there are, and the length of their answers.
     count: usize,
     bytes: usize,
@@ -31,6 +33,9 @@ pub(crate) struct Completed {
 pub(crate) struct Client {
     /// By the clock of the log.
     expires: u64,
+    /// A lifetime that begins when that clock moves next.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    renewal: Option<u64>,
     /// In the order of their sequence numbers, which are less than a window apart.
     requests: Vec<Outcome>,
 }
@@ -63,6 +68,7 @@ impl From<BTreeMap<String, Client>> for Completed {
     fn from(clients: BTreeMap<String, Client>) -> Completed {
         Completed {
             by_expiry: clients.iter().map(|(name, client)| (client.expires, name.clone())).collect(),
+            renewing: clients.iter().filter(|(_, client)| client.renewal.is_some()).map(|(name, _)| name.clone()).collect(),
             count: clients.values().map(|client| client.requests.len()).sum(),
             bytes: clients.values().map(|client| answer_bytes(&client.requests)).sum(),
             clients,
@@ -80,9 +86,13 @@ impl Completed {
         self.count
     }
 
-    /// Forgets the clients whose time has passed.
+    /// The clock of the log has moved: forgets the clients whose time has passed.
     #[inline]
     pub(crate) fn expire(&mut self, now: u64) {
+        while let Some(name) = self.renewing.pop() {
+            let lifetime = self.clients.get_mut(&name).and_then(|client| client.renewal.take());
+            self.keep_until(&name, now.saturating_add(lifetime.unwrap_or(0)));
+        }
         while self.by_expiry.first().is_some_and(|(expires, _)| *expires < now)
             && let Some((_, name)) = self.by_expiry.pop_first()
         {
@@ -111,7 +121,8 @@ impl Completed {
 
     /// Records a request that [`look_up`](Completed::look_up) has not found.
     pub(crate) fn insert(&mut self, tag: &Tag<'_>, answer: Option<Vec<u8>>, now: u64) {
-        let client = self.clients.entry(tag.client.into()).or_insert_with(|| Client { expires: 0, requests: Vec::with_capacity(1) });
+        let client =
+            self.clients.entry(tag.client.into()).or_insert_with(|| Client { expires: 0, renewal: None, requests: Vec::with_capacity(1) });
         let displaced = client.displaced_by(tag.sequence);
         self.bytes -= answer_bytes(&client.requests[..displaced]);
         client.requests.drain(..displaced);
@@ -119,13 +130,27 @@ impl Completed {
         (self.count, self.bytes) = (self.count + 1 - displaced, self.bytes + answer.as_ref().map_or(0, Vec::len));
         let place = client.requests.partition_point(|outcome| outcome.sequence < tag.sequence);
         client.requests.insert(place, Outcome { sequence: tag.sequence, digest: tag.digest, answer: answer.map(ByteBuf::from) });
-        let expires = now.saturating_add(tag.lifetime).checked_next_multiple_of(GRANULARITY).unwrap_or(u64::MAX).max(GRANULARITY);
-        if expires > client.expires {
-            self.by_expiry.remove(&(client.expires, tag.client.into()));
-            self.by_expiry.insert((expires, tag.client.into()));
+        self.keep_until(tag.client, now.saturating_add(tag.lifetime));
+    }
+
+    /// Lets the lifetime of a request that was just inserted begin anew when the clock of the log moves. After all replicas were down, that
+    /// clock stands still for a moment and then jumps by the downtime, which would end the lifetime at once.
+    pub(crate) fn renew_later(&mut self, tag: &Tag<'_>) {
+        let Some(client) = self.clients.get_mut(tag.client) else { return };
+        if client.renewal.is_none() {
+            self.renewing.push(tag.client.into());
+        }
+        client.renewal = client.renewal.max(Some(tag.lifetime));
+    }
+
+    fn keep_until(&mut self, name: &str, time: u64) {
+        let expires = time.checked_next_multiple_of(GRANULARITY).unwrap_or(u64::MAX).max(GRANULARITY);
+        if let Some(client) = self.clients.get_mut(name).filter(|client| expires > client.expires) {
+            self.by_expiry.remove(&(client.expires, name.into()));
+            self.by_expiry.insert((expires, name.into()));
             client.expires = expires;
         }
-        self.note_change(tag.client);
+        self.note_change(name);
     }
 
     pub(crate) fn track_changes(&mut self) {

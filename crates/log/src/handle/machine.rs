@@ -41,6 +41,9 @@ pub(crate) struct Machine<S: Replicated> {
     /// The slot that is being applied, and the index of its last record so far.
     slot: u64,
     index: u64,
+    /// Whether that slot has moved the clock of the log, and whether the next one does.
+    is_slot_timed: bool,
+    has_clock_moved: bool,
     /// The first verdict on commands that the journals hold and that are still to be replayed.
     previewed: BTreeMap<CommandId, Verdict>,
     /// The unknown empty fields that were reported.
@@ -59,7 +62,20 @@ impl<S: Replicated> Machine<S> {
     ) -> Machine<S> {
         let (head, executor, fault) = (Head::default(), S::Executor::new(state, env), FaultCell::default());
         let (previewed, dropped) = Default::default();
-        let mut machine = Machine { head, executor, requests, entries, slot: 0, index: 0, previewed, dropped, fault, events };
+        let mut machine = Machine {
+            head,
+            executor,
+            requests,
+            entries,
+            slot: 0,
+            index: 0,
+            is_slot_timed: false,
+            has_clock_moved: false,
+            previewed,
+            dropped,
+            fault,
+            events,
+        };
         match machine.executor.load() {
             Ok(head) => {
                 machine.enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
@@ -138,6 +154,9 @@ impl<S: Replicated> Machine<S> {
         let outcome = self.run(record, command)?;
         if let Ok(answer) = &outcome {
             self.head.completed.insert(&tag, (keeping.encode)(answer), self.head.time);
+            if !self.is_slot_timed {
+                self.head.completed.renew_later(&tag);
+            }
             let mut requests = self.requests.borrow_mut();
             // A kept answer is as final as one that was sent.
             requests.answers += 1;
@@ -254,7 +273,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
             Some(record) if record.kind == RecordKind::Read => {
                 let mut requests = self.requests.borrow_mut();
                 if record.incarnation == requests.incarnation {
-                    requests.answer(record.number, View { state: self.executor.state(), last_index: self.head.last_index.unwrap_or(0) });
+                    requests.answer(
+                        record.number,
+                        View { state: self.executor.state(), last_index: self.head.last_index.unwrap_or(self.index) },
+                    );
                 }
                 Ok(())
             }
@@ -286,8 +308,8 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn time(&mut self, now: u64) {
-        self.head.time = now;
-        if !self.head.completed.is_empty() {
+        self.has_clock_moved = std::mem::replace(&mut self.head.time, now) < now;
+        if self.has_clock_moved && !self.head.completed.is_empty() {
             self.head.completed.expire(now);
             self.requests.borrow_mut().counters.ids = self.head.completed.len() as u64;
         }
@@ -355,6 +377,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     #[inline]
     fn enter_slot(&mut self, slot: u64) {
         (self.slot, self.index) = (slot, first_index(slot));
+        self.is_slot_timed = std::mem::take(&mut self.has_clock_moved);
     }
 
     #[inline]

@@ -19,6 +19,7 @@ use super::head::Head;
 use super::state::Answers;
 use crate::encoding::{Format, decode_command, read_value, write_value};
 use crate::environment::{Environment, lock};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed};
 use crate::{SnapshotReader, SnapshotWriter, TakePiece};
 use serde::de::DeserializeOwned;
@@ -50,6 +51,8 @@ struct Position {
     version: u16,
     /// All slots before this one are applied.
     slot: u64,
+    /// Of the replica that has committed it.
+    life: u64,
     /// The head of a snapshot of the replica.
     replica: ByteBuf,
     /// Without the completed requests.
@@ -97,9 +100,9 @@ impl<D: DiskState> Executor for Stored<D> {
         }
         self.committed = Committed::default();
         let mut head = match position {
-            Some(Position { version, slot, replica, machine }) => {
+            Some(Position { version, slot, life, replica, machine }) => {
                 check_version::<Self>(version)?;
-                self.committed = Committed { slot, head: replica.into_vec(), open_bytes: 0 };
+                self.committed = Committed { slot, life, head: replica.into_vec(), open_bytes: 0 };
                 machine
             }
             None if clients.is_empty() => Head::default(),
@@ -156,11 +159,16 @@ impl<D: DiskState> Executor for Stored<D> {
 
     fn commit(&mut self, head: &mut Head, committed: Committed) -> Result<(), StateFault> {
         let completed = std::mem::take(&mut head.completed);
-        let position =
-            Position { version: D::VERSION, slot: committed.slot, replica: committed.head.clone().into(), machine: head.clone() };
+        let position = Position {
+            version: D::VERSION,
+            slot: committed.slot,
+            life: committed.life,
+            replica: committed.head.clone().into(),
+            machine: head.clone(),
+        };
         head.completed = completed;
         let mut records = vec![(HEAD.into(), Some(encode(&position)?))];
-        for (name, client) in head.completed.take_changes() {
+        for (name, client) in head.completed.take_changes().filter(|_| !injected(Bug::RequestIdsUnstored)) {
             records.push((format!("{CLIENT}{name}"), client.map(encode).transpose()?));
         }
         call(StorageStep::Commit, || self.state.0.commit(&Commit { index: first_index(committed.slot), records }))?;

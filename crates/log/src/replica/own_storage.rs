@@ -5,7 +5,10 @@
 
 use super::Replica;
 use crate::error::MachineStep;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed, SnapshotWriter, StateMachine};
+use crate::standing::Standing;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 /// A batch is committed when its commands have this many bytes, or after this many nanoseconds.
@@ -51,6 +54,18 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Whether the journals still say where this replica may vote, although its storage is ahead of them. They end at the slot `journaled`.
+    ///
+    /// They do after a crash just after it took the state of another replica, and the others may need its vote. The exceptions are those of
+    /// a running replica that takes a state of a later epoch.
+    pub(crate) fn keeps_place(&self, own: SocketAddr, standing: &Standing, votes_from: u64, journaled: u64) -> bool {
+        // A replica commits only what it has journaled, so these journals are an old copy that lacks votes.
+        let is_own_commit = self.machine.own_storage().is_some_and(|committed| standing.life.is_none_or(|life| life == committed.life));
+        let life = standing.ticket.map_or(0, |ticket| ticket.member.life);
+        let is_replaced = self.members().list.iter().any(|member| member.peer == own && member.life != life);
+        !is_own_commit && !is_replaced && votes_from <= journaled
+    }
+
     /// The first slot that is not applied in a snapshot that is taken now. Own storage is frozen as of its last commit.
     pub(crate) fn snapshot_slot(&self) -> u64 {
         self.machine.own_storage().map_or(self.applied, |committed| committed.slot)
@@ -64,7 +79,7 @@ impl<S: StateMachine> Replica<S> {
     /// Ends the open batch of the machine's storage. A replica that has failed may have applied part of a slot, so it commits nothing.
     pub(crate) fn commit_storage(&mut self) {
         if self.has_own_storage() && !self.has_failed() {
-            self.machine.commit_own_storage(Committed { slot: self.applied, head: self.head(), open_bytes: 0 });
+            self.machine.commit_own_storage(Committed { slot: self.applied, life: self.life(), head: self.head(), open_bytes: 0 });
             self.check_storage();
         }
     }
@@ -75,7 +90,7 @@ impl<S: StateMachine> Replica<S> {
             return self.writer();
         }
         self.commit_storage();
-        if !self.has_failed() {
+        if !self.has_failed() && !injected(Bug::CheckpointUnsynced) {
             self.machine.sync_own_storage();
             self.check_storage();
         }
