@@ -53,6 +53,7 @@ chapters! {
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     Retries = "../../../docs/book/src/retries.md";
     Subscriptions = "../../../docs/book/src/subscriptions.md";
+    TestKit = "../../../docs/book/src/test-kit.md";
     Errors = "../../../docs/book/src/errors.md";
     Catalogue = "../../../docs/book/src/catalogue.md";
     Language = "../../../docs/book/src/language.md";

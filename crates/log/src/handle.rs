@@ -359,14 +359,11 @@ pub(crate) fn with_machine<S: Replicated, T, E: ToString>(
     state: S,
     work: impl FnOnce(Machine<S>) -> Result<T, E>,
 ) -> Result<T, Error> {
-    let (env, entries) = (Environment::os(), Arc::new(Entries::new(settings.kept_entries)));
-    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
-    let done = catch_unwind(AssertUnwindSafe(|| work(Machine::new(&env, state, requests, entries, settings.events.clone()))));
+    let done = catch_unwind(AssertUnwindSafe(|| work(machine_at_rest(&Environment::os(), settings, state))));
     done.map_err(|panic| Error::Failed(message(&*panic)))?.map_err(|error| Error::Failed(error.to_string()))
 }
 
-/// The state in a snapshot of the machine.
-#[cfg(any(test, feature = "testing"))]
-pub(crate) fn decode_state<S: State>(snapshot: &[u8]) -> S {
-    snapshot::Snapshot::read(snapshot).unwrap_or_else(|fault| panic!("{fault}")).0.state
+pub(crate) fn machine_at_rest<S: Replicated>(env: &Environment, settings: &Settings, state: S) -> Machine<S> {
+    let requests = Rc::new(RefCell::new(Requests::new(env.system.random(), S::Executor::VERSION)));
+    Machine::new(env, state, requests, Arc::new(Entries::new(settings.kept_entries)), settings.events.clone())
 }

@@ -70,6 +70,7 @@
 //! | `directory`, `progress` | where the other replicas are, and how far |
 //! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
 //! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
+//! | `testing` | the test kit for your state, with the cargo feature of that name |
 //! | [`admin`] | requests of an operator |
 //! | `operation`, `backup` | what a handle or an operator asks of a running replica; the file of a backup |
 
@@ -134,6 +135,9 @@ pub use replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, V
 pub use run::{RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
+#[cfg(any(test, feature = "testing"))]
+#[doc(inline)]
+pub use simulation::testing;
 
 /// Identifies the version of the log. Replicas with another fingerprint are refused.
 pub fn fingerprint() -> u64 {

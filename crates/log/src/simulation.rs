@@ -10,8 +10,9 @@
 //! | `ledger`, `store`, `application` | the replicated state, typed and bare; the same on disk; the program around it |
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
-//! | `operator`, `storm` | what operators do, right and wrong; the faults of a run |
+//! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `oracle`, `lockstep` | what must hold |
+//! | [`testing`] | the same world for a user's state |
 
 mod application;
 mod attempts;
@@ -23,10 +24,12 @@ mod network;
 mod operator;
 mod oracle;
 mod random;
+mod storage_faults;
 mod store;
 mod storm;
 mod subscribers;
 mod system;
+pub mod testing;
 #[cfg(test)]
 mod tests;
 mod volume;

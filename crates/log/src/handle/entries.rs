@@ -7,6 +7,7 @@ use super::pending::{Pending, Sender};
 use super::state::Entry;
 use super::strings::Strings;
 use crate::environment::lock;
+use crate::injected_bug::{Bug, injected};
 use std::sync::Mutex;
 
 /// An index is `slot │ position in the slot`, and the position has this many bits. Positions count from 1.
@@ -95,7 +96,7 @@ impl Entries {
     pub(crate) fn skip_to(&self, index: u64) {
         let mut buffer = lock(&self.buffer);
         buffer.entries.clear();
-        (buffer.floor, buffer.released) = (index, index);
+        (buffer.floor, buffer.released) = (if injected(Bug::GapUnreported) { 0 } else { index }, index);
         buffer.wake();
     }
 

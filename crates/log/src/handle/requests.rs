@@ -5,6 +5,7 @@ use super::panics::{CommandId, Delivery, Doubts, Verdict};
 use super::request::{Claimant, Reply};
 use super::strings::Strings;
 use crate::encoding::Format;
+use crate::injected_bug::{Bug, injected};
 use crate::{Error, Replicated, RequestError};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -165,7 +166,7 @@ impl<S: Replicated> Requests<S> {
             if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready) {
                 return;
             }
-            let command = claim.is_none_or(|claim| claim.take(Claimant::Log)).then(|| command.to_vec());
+            let command = claim.is_none_or(|claim| claim.take(Claimant::Log) || injected(Bug::CancelIgnored)).then(|| command.to_vec());
             if let (Some(proposal), Some(command)) = (self.held.pop_front_if(|_| true), command) {
                 self.put_parts(&command, proposal);
             }

@@ -94,7 +94,7 @@ pub(super) struct Oracle {
     /// The operations that were reported as not executed.
     refused: BTreeSet<usize>,
     /// The hash of the first so many commands, from answers; and the position of each acknowledged command.
-    hashes: BTreeMap<u32, u64>,
+    pub(super) hashes: BTreeMap<u32, u64>,
     acknowledged: BTreeMap<u32, u32>,
     /// The index and the entry with which subscribers got the command at each position.
     delivered: BTreeMap<u32, (u64, Entry)>,

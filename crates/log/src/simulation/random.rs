@@ -1,7 +1,9 @@
 //! The random numbers of a run (SplitMix64).
 
-#[derive(Clone, Default)]
-pub(super) struct Random(pub(super) u64);
+/// Random numbers that depend on the seed alone.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Random(pub(super) u64);
 
 impl Random {
     pub(super) fn next(&mut self) -> u64 {
@@ -11,16 +13,21 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// 0 if the bound is 0.
-    pub(super) fn below(&mut self, bound: u64) -> u64 {
+    /// A number that is less than the bound; 0 if the bound is 0.
+    pub fn below(&mut self, bound: u64) -> u64 {
         self.next() % bound.max(1)
     }
 
-    pub(super) fn one_in(&mut self, count: u64) -> bool {
+    /// True once in so many calls, on average.
+    pub fn one_in(&mut self, count: u64) -> bool {
         self.below(count) == 0
     }
 
-    pub(super) fn pick<T: Copy>(&mut self, all: &[T]) -> T {
-        all[self.below(all.len() as u64) as usize]
+    /// One of these.
+    ///
+    /// # Panics
+    /// If there are none.
+    pub fn pick<T: Clone>(&mut self, all: &[T]) -> T {
+        all[self.below(all.len() as u64) as usize].clone()
     }
 }

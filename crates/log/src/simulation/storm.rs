@@ -11,7 +11,6 @@ use super::{MS, TIMEOUT};
 use crate::environment::lock;
 
 const MAX_MEMBERS: usize = 6;
-const STORES: bool = false;
 const FAULTS_PER_RUN: usize = 5;
 
 #[derive(Clone, Copy, Debug)]
@@ -30,6 +29,10 @@ enum Fault {
     Damage,
     WrongProgram,
     Panic,
+    CrashAfterInstall,
+    WrongStore,
+    LoseLog,
+    OldLog,
 }
 
 const IN_MEMORY: &[Fault] = &[Fault::Weather, Fault::Weather, Fault::Pause, Fault::LoseData, Fault::LoseData, Fault::Panic];
@@ -61,6 +64,10 @@ const ON_DISK: &[Fault] = {
         Panic,
     ]
 };
+
+/// Two in five faults of a cluster with its state on disk.
+const OF_STORES: &[Fault] =
+    &[Fault::CrashAll, Fault::CrashInWrite, Fault::CrashAfterInstall, Fault::WrongStore, Fault::WrongStore, Fault::LoseLog, Fault::OldLog];
 
 impl World {
     /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the time.
@@ -147,6 +154,24 @@ impl World {
             }
             Fault::Damage => self.damage(host),
             Fault::WrongProgram if self.shape.is_typed => self.use_wrong_program(host),
+            Fault::Panic if self.shape.has_store => {
+                self.make_whole();
+                self.repair_store_panic(host);
+            }
+            Fault::CrashAfterInstall if members.len() >= 3 + *pending_removals => {
+                self.make_whole();
+                self.crash_after_install(host);
+            }
+            Fault::WrongStore if *pending_removals == 0 => {
+                self.make_whole();
+                self.replace_store(host);
+            }
+            Fault::LoseLog => self.lose_log(host),
+            Fault::OldLog if members.len() >= 3 + *pending_removals => {
+                self.make_whole();
+                self.roll_back_log(host);
+            }
+            Fault::CrashAfterInstall | Fault::WrongStore | Fault::OldLog => {}
             Fault::Panic if self.shape.is_typed && (self.shape.has_disks || members.len() >= 3) => {
                 self.make_whole();
                 self.repair_panic(host);
@@ -174,7 +199,9 @@ impl World {
         let mut pending_removals = 0;
         for _ in 0..FAULTS_PER_RUN {
             self.load = self.random.pick(&[None, Some(5 * MS), Some(50 * MS), Some(50 * MS), Some(200 * MS)]);
-            let (fault, pause) = (self.random.pick(if self.shape.has_disks { ON_DISK } else { IN_MEMORY }), self.random.below(6 * TIMEOUT));
+            let faults = if self.shape.has_disks { ON_DISK } else { IN_MEMORY };
+            let faults = if self.shape.has_store && self.random.below(5) < 2 { OF_STORES } else { faults };
+            let (fault, pause) = (self.random.pick(faults), self.random.below(6 * TIMEOUT));
             self.run_for(pause);
             self.strike(fault, &mut pending_removals);
             self.run_for(pause);
@@ -188,20 +215,23 @@ impl World {
 pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
+    let recovers = !rolls_back && random.one_in(30);
     let mut shape = Shape {
-        replicas: if rolls_back { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
-        has_disks: rolls_back || !random.one_in(5),
-        is_typed: !random.one_in(3),
+        replicas: if rolls_back || recovers { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
+        has_disks: rolls_back || recovers || !random.one_in(5),
+        is_typed: recovers || !random.one_in(3),
         has_store: false,
         size_divisor: if rolls_back { 1 << 8 } else { random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14]) },
     };
-    shape.has_store = STORES && shape.is_typed && shape.has_disks && random.one_in(2);
+    shape.has_store = shape.is_typed && shape.has_disks && random.one_in(2);
     let mut world = World::new(random.next(), shape);
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}"));
     world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);
     if rolls_back {
         world.roll_back()
+    } else if recovers {
+        world.recover_alone()
     } else {
         world.storm()
     }

@@ -1,10 +1,11 @@
 //! A sample of the random runs, and scenarios with an expected outcome.
 
-use super::ledger::{Command, request};
+use super::ledger::{Command, ID_LIFETIME, request};
 use super::network::{Cut, End, Weather};
 use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, run};
+use crate::RequestId;
 use crate::error::ReplicaError;
 
 /// Seeds that have found a fault.
@@ -36,6 +37,20 @@ fn random_runs_lose_no_acknowledged_write() {
         "starts refused for undecodable data",
         "repaired panics",
         "slots skipped",
+        "cancelled requests",
+        "answers after an unknown outcome",
+        "repeated answers",
+        "reused ids",
+        "entries for subscribers",
+        "resumed subscriptions",
+        "subscriptions that begin with a read",
+        "subscribers that lag",
+        "lost commits of a store",
+        "crashes after the installation of a snapshot",
+        "refused stores",
+        "stores that are completed from the log",
+        "stores without their data directory",
+        "recoveries from one data directory",
     ] {
         assert!(coverage.get(event) > Some(&0), "no {event}: {coverage:?}");
     }
@@ -252,4 +267,33 @@ fn a_change_is_not_decided_after_its_caller_has_given_up() {
     world.run_for(40 * TIMEOUT);
     world.check();
     assert_eq!(world.members(), [0, 1, 2]);
+}
+
+/// The clock of the log stands still while all replicas are down, and jumps when they have agreed on the time.
+#[test]
+fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage() {
+    for has_store in [false, true] {
+        let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: true, has_store, size_divisor: 1 << 6 });
+        let restart_after = |world: &mut World, downtime: u64| {
+            (0..3).for_each(|host| world.crash(host, Crash::Process));
+            world.hosts.iter_mut().for_each(|host| host.skew += downtime);
+            world.supervise();
+        };
+        // How many commands there were when this one was executed.
+        let submit = |world: &mut World, client: &str| {
+            assert!(world.run_until(100 * TIMEOUT, |world| world.handle(0).is_some()));
+            let command = Command { id: 1, key: 0, amount: 1, is_poisoned: false };
+            let request = world.handle(0).expect("it is open").submit(Some(&RequestId::new(client, 0)), command);
+            let answer = world.wait_for(0, request, 100 * TIMEOUT).expect("an outcome").expect("an answer");
+            world.run_for(20 * TIMEOUT);
+            answer.count
+        };
+        let lifetime = ID_LIFETIME.as_millis() as u64;
+        world.make_whole();
+        assert_eq!(submit(&mut world, "early"), 1);
+        restart_after(&mut world, 2 * lifetime);
+        assert_eq!([submit(&mut world, "late"), submit(&mut world, "late"), submit(&mut world, "early")], [2, 2, 3], "{has_store}");
+        restart_after(&mut world, lifetime - 60_000);
+        assert_eq!([submit(&mut world, "late"), submit(&mut world, "late")], [2, 2], "{has_store}");
+    }
 }

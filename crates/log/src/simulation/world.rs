@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-const SECRET: &str = "sesame";
+pub(super) const SECRET: &str = "sesame";
 /// How many bytes of entries a replica keeps for subscribers: none, one entry, a few, or all.
 const KEPT_ENTRIES: [usize; 6] = [0, 1, 2000, 2000, 1 << 20, 1 << 20];
 

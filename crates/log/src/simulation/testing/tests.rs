@@ -1,0 +1,334 @@
+//! States with one defect each, and correct ones that look suspicious.
+
+use super::{Cause, Failure, Kit, Random, Summary};
+use crate::environment::{Environment, random_number};
+use crate::{Commit, DiskSnapshot, DiskState, Entry, State, StateMachine, StorageError};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+#[expect(clippy::disallowed_types, reason = "its random order is under test")]
+type Hashed = std::collections::HashMap<u8, u64>;
+
+#[derive(Clone, Copy, PartialEq, Debug, Default, Serialize, Deserialize)]
+enum Defect {
+    #[default]
+    None,
+    Seconds,
+    Random,
+    Static,
+    OrderInList,
+    OrderInField,
+    OrderInAnswer,
+    SkippedField,
+    Rounded,
+    Panic,
+    Inert,
+    /// Of bare machines and stores.
+    RestoreMerges,
+    /// Of stores.
+    CounterInMemory,
+    WritesAtOnce,
+    SnapshotOfOpenBatch,
+    KeepsDeletedRecords,
+}
+
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+struct Scores {
+    defect: Defect,
+    by_key: Hashed,
+    list: Vec<u8>,
+    last: u64,
+    #[serde(skip)]
+    skipped: u64,
+    #[serde(serialize_with = "rounded")]
+    ratio: f64,
+}
+
+fn rounded<S: serde::Serializer>(ratio: &f64, to: S) -> Result<S::Ok, S::Error> {
+    ratio.round().serialize(to)
+}
+
+impl State for Scores {
+    type Command = (u8, u64);
+    type Answer = u64;
+    fn apply(&mut self, (key, amount): (u8, u64), entry: &Entry) -> u64 {
+        static CALLS: AtomicU64 = AtomicU64::new(0);
+        match amount {
+            _ if self.defect == Defect::Inert => {}
+            0 => _ = self.by_key.remove(&key),
+            _ => *self.by_key.entry(key).or_default() += amount,
+        }
+        let first = self.by_key.keys().next().copied().unwrap_or(0).into();
+        match self.defect {
+            Defect::None => self.last = entry.time.as_secs(),
+            Defect::Seconds => self.last = Environment::os().system.unix_time() / 1000,
+            Defect::Random if amount == 3 => self.last = random_number(),
+            Defect::Static => return CALLS.fetch_add(1, Ordering::Relaxed),
+            Defect::OrderInList => self.list = self.by_key.keys().copied().collect(),
+            Defect::OrderInField => self.last = first,
+            Defect::OrderInAnswer => return first,
+            Defect::SkippedField => self.skipped += 1,
+            Defect::Rounded => self.ratio += 0.25,
+            Defect::Panic if amount == 3 => std::panic::resume_unwind(Box::new("three")),
+            _ => {}
+        }
+        self.by_key.values().sum::<u64>() + self.skipped + self.ratio as u64
+    }
+}
+
+fn command(random: &mut Random) -> (u8, u64) {
+    (random.below(5) as u8, random.below(4))
+}
+
+fn scores(defect: Defect) -> impl Fn() -> Scores {
+    move || Scores { defect, ..Scores::default() }
+}
+
+fn run<C: 'static>(kit: Kit<C>) -> Result<Summary, Failure> {
+    kit.seeds(3..4).commands_per_seed(40).run()
+}
+
+fn cause(result: Result<Summary, Failure>) -> Result<(), Cause> {
+    result.map(drop).map_err(|failure| failure.cause)
+}
+
+#[test]
+fn a_correct_state_with_a_hash_map_passes_every_fault() {
+    let summary = Kit::state(scores(Defect::None)).generate(command).seeds(0..2).run().unwrap();
+    assert!(summary.commands >= 300 && summary.transfers >= 4, "{summary:?}");
+    assert_eq!([summary.seeds, summary.crashes, summary.power_failures, summary.partitions], [2; 4]);
+}
+
+#[test]
+fn defects_of_a_state_are_found_with_their_cause() {
+    for (defect, expected) in [
+        (Defect::Seconds, Cause::NonDeterministic),
+        (Defect::Random, Cause::NonDeterministic),
+        (Defect::Static, Cause::NonDeterministic),
+        (Defect::OrderInList, Cause::NonDeterministic),
+        (Defect::OrderInField, Cause::NonDeterministic),
+        (Defect::OrderInAnswer, Cause::NonDeterministic),
+        (Defect::SkippedField, Cause::Snapshot),
+        (Defect::Rounded, Cause::Snapshot),
+        (Defect::Panic, Cause::Panic),
+        (Defect::Inert, Cause::NothingExercised),
+    ] {
+        let result = run(Kit::state(scores(defect)).generate(command));
+        assert_eq!(cause(result.clone()), Err(expected), "{defect:?}: {result:?}");
+    }
+    let random_start = Kit::state(|| Scores { last: random_number(), ..Scores::default() });
+    assert_eq!(cause(run(random_start.generate(command))), Err(Cause::InitialState));
+    let unstorable = Kit::state(|| Either::Left(0)).commands([Either::Right(1)]);
+    assert_eq!(cause(run(unstorable)), Err(Cause::Command));
+}
+
+/// `Right` is read back as `Left`.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Either {
+    Left(u8),
+    Right(u8),
+}
+
+impl State for Either {
+    type Command = Either;
+    type Answer = ();
+    fn apply(&mut self, command: Either, _: &Entry) {
+        *self = command;
+    }
+}
+
+#[test]
+fn a_field_that_is_not_observed_is_found_by_later_answers() {
+    let kit = Kit::observed(scores(Defect::SkippedField), |scores| scores.by_key.clone());
+    let expected = "a snapshot does not round-trip
+  at command 2: (2, 7)
+  the answers differ
+    a copy that has executed all commands: 14
+    a copy that was restored from a snapshot: 13
+  hint: ";
+    let report = run(kit.commands([(1, 5), (2, 7)])).unwrap_err().to_string();
+    assert!(report.starts_with(expected) && report.ends_with("to repeat seed 3, add `.seeds(3..4)` before `.run()`"), "{report}");
+}
+
+#[test]
+fn a_seed_repeats_its_failure() {
+    let [first, second] = [(); 2].map(|()| run(Kit::state(scores(Defect::Panic)).generate(command)).unwrap_err());
+    assert!(first == second && first.commands.last().is_some_and(|command| command.ends_with(", 3)")), "{first}\n{second}");
+}
+
+#[test]
+fn a_run_without_commands_or_seeds_fails() {
+    let kit = || Kit::state(scores(Defect::None));
+    for kit in [kit(), kit().commands([]), kit().generate(command).seeds(0..0)] {
+        assert_eq!(cause(kit.run()), Err(Cause::NothingExercised));
+    }
+}
+
+/// Its clones share the number.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(from = "u64", into = "u64")]
+struct Shared(Arc<Mutex<u64>>);
+
+impl From<u64> for Shared {
+    fn from(number: u64) -> Shared {
+        Shared(Arc::new(number.into()))
+    }
+}
+
+impl From<Shared> for u64 {
+    fn from(shared: Shared) -> u64 {
+        *shared.0.lock().unwrap()
+    }
+}
+
+impl State for Shared {
+    type Command = u64;
+    type Answer = ();
+    fn apply(&mut self, amount: u64, _: &Entry) {
+        *self.0.lock().unwrap() += amount;
+    }
+}
+
+#[test]
+fn a_clone_that_changes_with_its_original_is_found() {
+    let kit = Kit::observed(Shared::default, |shared| u64::from(shared.clone()));
+    assert_eq!(cause(run(kit.commands([1]))), Err(Cause::Snapshot));
+}
+
+impl StateMachine for Scores {
+    fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
+        let sum = State::apply(self, (command[0], command[1].into()), &Entry { time: Default::default(), version: 1 });
+        answer.extend(sum.to_le_bytes());
+    }
+
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        rmp_serde::encode::write(out, self).unwrap();
+    }
+
+    fn restore(&mut self, snapshot: &[u8]) -> bool {
+        let old = std::mem::replace(self, rmp_serde::from_slice(snapshot).unwrap());
+        if self.defect == Defect::RestoreMerges {
+            self.by_key = old.by_key.into_iter().chain(self.by_key.clone()).collect();
+        }
+        true
+    }
+}
+
+#[test]
+fn defects_of_a_bare_machine_are_found_with_their_cause() {
+    for (defect, expected) in
+        [(Defect::None, Ok(())), (Defect::OrderInAnswer, Err(Cause::NonDeterministic)), (Defect::RestoreMerges, Err(Cause::Snapshot))]
+    {
+        let kit = Kit::machine(scores(defect), Scores::clone).generate(|random| vec![random.below(5) as u8, random.below(4) as u8]);
+        let result = run(kit);
+        assert_eq!(cause(result.clone()), expected, "{defect:?}: {result:?}");
+    }
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Tables {
+    index: u64,
+    rows: BTreeMap<u8, u64>,
+    records: BTreeMap<String, Vec<u8>>,
+}
+
+/// A store in one file.
+struct FileStore {
+    defect: Defect,
+    path: PathBuf,
+    tables: Tables,
+    calls: u64,
+}
+
+impl FileStore {
+    fn open(directory: &Path, defect: Defect) -> Result<FileStore, StorageError> {
+        let mut store = FileStore { defect, path: directory.join("tables"), tables: Tables::default(), calls: 0 };
+        if store.path.exists() {
+            store.tables = rmp_serde::from_slice(&std::fs::read(&store.path)?)?;
+        }
+        store.save().map(|()| store)
+    }
+
+    fn save(&self) -> Result<(), StorageError> {
+        let mut file = std::fs::OpenOptions::new().write(true).create(true).truncate(false).open(&self.path)?;
+        Ok(std::io::Write::write_all(&mut file, &rmp_serde::to_vec(&self.tables)?)?)
+    }
+}
+
+impl DiskState for FileStore {
+    type Command = (u8, u64);
+    type Answer = u64;
+    type Incoming = Vec<u8>;
+
+    fn apply(&mut self, (key, amount): (u8, u64), _: &Entry) -> Result<u64, StorageError> {
+        match amount {
+            0 => _ = self.tables.rows.remove(&key),
+            _ => *self.tables.rows.entry(key).or_default() += amount,
+        }
+        self.calls += 1;
+        match self.defect {
+            Defect::Random => Ok(random_number()),
+            Defect::CounterInMemory => Ok(self.calls),
+            Defect::WritesAtOnce => self.save().map(|()| 0),
+            _ => Ok(self.tables.rows.values().sum()),
+        }
+    }
+
+    fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
+        self.tables.index = commit.index;
+        for (key, value) in commit.records.clone() {
+            match value {
+                Some(value) => _ = self.tables.records.insert(key, value),
+                None if self.defect == Defect::KeepsDeletedRecords => {}
+                None => _ = self.tables.records.remove(&key),
+            }
+        }
+        self.save()
+    }
+
+    fn sync(&mut self) -> Result<u64, StorageError> {
+        Ok(self.tables.index)
+    }
+
+    fn records(&self) -> Result<Vec<(String, Vec<u8>)>, StorageError> {
+        Ok(self.tables.records.clone().into_iter().collect())
+    }
+
+    fn snapshot(&self) -> Result<DiskSnapshot, StorageError> {
+        let bytes = if self.defect == Defect::SnapshotOfOpenBatch { rmp_serde::to_vec(&self.tables)? } else { std::fs::read(&self.path)? };
+        Ok(Box::new(move |out| Ok(out.write_all(&bytes)?)))
+    }
+
+    fn receive(&self) -> Result<Vec<u8>, StorageError> {
+        Ok(vec![])
+    }
+
+    fn install(&mut self, snapshot: Vec<u8>) -> Result<(), StorageError> {
+        let old = std::mem::replace(&mut self.tables, rmp_serde::from_slice(&snapshot)?);
+        if self.defect == Defect::RestoreMerges {
+            self.tables.rows = old.rows.into_iter().chain(self.tables.rows.clone()).collect();
+        }
+        self.save()
+    }
+}
+
+#[test]
+fn defects_of_a_store_are_found_with_their_cause() {
+    for (defect, expected) in [
+        (Defect::None, Ok(())),
+        (Defect::Random, Err(Cause::NonDeterministic)),
+        (Defect::CounterInMemory, Err(Cause::Restart)),
+        (Defect::WritesAtOnce, Err(Cause::Restart)),
+        (Defect::SnapshotOfOpenBatch, Err(Cause::Snapshot)),
+        (Defect::RestoreMerges, Err(Cause::Snapshot)),
+        (Defect::KeepsDeletedRecords, Err(Cause::Storage)),
+    ] {
+        let kit = Kit::on_disk(move |directory| FileStore::open(directory, defect), |store| store.tables.rows.clone());
+        let result = run(kit.generate(command));
+        assert_eq!(cause(result.clone()), expected, "{defect:?}: {result:?}");
+    }
+}
