@@ -54,6 +54,7 @@ chapters! {
     Retries = "../../../docs/book/src/retries.md";
     Subscriptions = "../../../docs/book/src/subscriptions.md";
     TestKit = "../../../docs/book/src/test-kit.md";
+    Operate = "../../../docs/book/src/operate.md";
     Errors = "../../../docs/book/src/errors.md";
     Catalogue = "../../../docs/book/src/catalogue.md";
     Language = "../../../docs/book/src/language.md";

@@ -3,6 +3,9 @@
 
 mod operations;
 
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use operations::read_answers;
+
 use crate::Location;
 use crate::config::redacted;
 use crate::members::{CHANGE_TIMEOUT, Change, Member, Members};
@@ -46,7 +49,7 @@ impl Access {
 }
 
 /// What a connection with this question begins with.
-fn request(access: &Access, question: &str) -> Vec<u8> {
+pub(crate) fn request(access: &Access, question: &str) -> Vec<u8> {
     let mut out = hello(&access.secret);
     frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
     out

@@ -11,6 +11,7 @@ mod files;
 mod journal_file;
 mod load;
 
+use crate::directory::Location;
 use crate::environment::{Environment, Job};
 use crate::error::{MachineStep, ReplicaError};
 use crate::fs::{Lock, Mode};
@@ -118,19 +119,18 @@ impl Disk {
     pub(crate) fn restore<S: StateMachine>(
         env: &Environment,
         directory: &Path,
-        owner: Owner,
+        own: &Location,
         replica: &mut Replica<S>,
     ) -> Result<Disk, ReplicaError> {
         replica.resume_storage();
         replica.take_failure().map_or(Ok(()), Err)?;
         let stored = replica.applied();
-        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, owner, replica)?;
+        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, own.owner(), replica)?;
         if stored > 0 && disk.is_new() {
             return Err(ReplicaError::StateWithoutLog.at(directory));
         }
         if stored > journaled {
-            // It has crashed just after it took the state of another replica, perhaps of another epoch, or the journals are an old copy.
-            past.votes_from = None;
+            past.votes_from = past.votes_from.filter(|from| replica.keeps_place(own.identity(), &standing, *from, journaled));
         }
         if replica.has_own_storage() {
             disk.snapshots.min_bytes = MIN_BYTES_BEFORE_CHECKPOINT;

@@ -171,7 +171,13 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         };
         let event = Event::info("members").with("slot", replica.applied());
         config.events.emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
-        let Some(next) = admission.place(&replica, &members) else { return Ok(served) };
+        let Some(next) = admission.place(&replica, &members) else {
+            if !replica.knows_place() {
+                let why = "the cluster does not list this replica; to add it, join with an empty data directory";
+                config.events.emit(&Event::warn("not_a_member").with("why", why));
+            }
+            return Ok(served);
+        };
         let replica = match ending {
             Ending::Redirected(_) => replica.skip_to_epoch(next, &members, env.system.random()),
             _ => replica.next_epoch(next, env.system.random()),

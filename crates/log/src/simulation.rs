@@ -11,6 +11,7 @@
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
+//! | `operations`, `restore` | transfers, snapshots and backups during those faults; a restore among the old members |
 //! | `oracle`, `lockstep` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
@@ -21,9 +22,11 @@ mod driver;
 mod ledger;
 mod lockstep;
 mod network;
+mod operations;
 mod operator;
 mod oracle;
 mod random;
+mod restore;
 mod storage_faults;
 mod store;
 mod storm;

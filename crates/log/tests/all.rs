@@ -1,5 +1,6 @@
 //! The handle as a program uses it, with replicas in one process.
 
+mod backup;
 mod cluster;
 mod commands;
 mod divergence;
@@ -7,6 +8,7 @@ mod idle;
 mod limits;
 mod members;
 mod monitoring;
+mod operations;
 mod requests;
 mod sharing;
 mod subscriptions;

@@ -1,11 +1,12 @@
 //! [Operations](crate::operation) over a connection: `admin.backup("orders.backup")?`.
 
-use super::{Admin, PAUSE, RECONNECTS, is_reconnecting, request};
+use super::{Admin, PATIENCE, PAUSE, is_reconnecting, request};
 use crate::backup::{Backup, Writer};
 use crate::environment::Environment;
 use crate::operation::{Action, Answer, OperationError, Outcome, WAIT, parse_answer};
 use crate::server::{MAX_MESSAGE_BYTES, kind};
 use crate::snapshot::extend_checksum;
+use heardof_net::Deadline;
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::Path;
 use std::time::Duration;
@@ -55,22 +56,25 @@ impl Admin {
             let stream = heardof_net::ask_for_stream(&self.address, self.access.certificate.as_ref(), &question, SILENCE_TIMEOUT);
             read_answers(stream.map_err(connection_error)?, writer, on_progress)
         };
-        for _ in 0..RECONNECTS {
-            match attempt() {
-                Err(OperationError::Connection(error)) if is_reconnecting(&error) => std::thread::park_timeout(PAUSE),
+        let mut deadline = None;
+        loop {
+            let answer = attempt();
+            let has_time = deadline.get_or_insert_with(|| Deadline::after(PATIENCE)).remaining().is_some();
+            match answer {
+                Err(OperationError::Connection(error)) if is_reconnecting(&error) && has_time => std::thread::park_timeout(PAUSE),
                 answer => return answer,
             }
         }
-        attempt()
     }
 }
 
 fn connection_error(error: io::Error) -> OperationError {
     OperationError::Connection(match error.kind() {
         ErrorKind::WouldBlock => io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}")),
-        ErrorKind::UnexpectedEof => {
-            io::Error::new(error.kind(), "the replica has closed the connection; it has stopped, or refuses the secret or certificate")
-        }
+        ErrorKind::UnexpectedEof => io::Error::new(
+            error.kind(),
+            "the connection was closed; is this the client address of a running replica, and are secret and certificate right?",
+        ),
         _ => error,
     })
 }

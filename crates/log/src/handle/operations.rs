@@ -63,7 +63,7 @@ impl<S: Replicated> Log<S> {
         self.operate(Action::ReloadCertificates, |_| Some(()))
     }
 
-    fn operate<T>(&self, action: Action, extract: fn(Outcome) -> Option<T>) -> Operation<T> {
+    pub(crate) fn operate<T>(&self, action: Action, extract: fn(Outcome) -> Option<T>) -> Operation<T> {
         let (sender, receiver) = oneshot::channel();
         self.0.0.settings.control.push((action, sender));
         self.0.0.wake();

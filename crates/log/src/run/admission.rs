@@ -94,7 +94,7 @@ impl Admission {
     /// Reads a data directory into a new replica.
     pub(super) fn restore<S: StateMachine>(&self, directory: &Path, machine: S) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
-        match Disk::restore(&self.env, directory, self.own.owner(), &mut replica) {
+        match Disk::restore(&self.env, directory, &self.own, &mut replica) {
             // Where the owner has a cluster, a replica has its name.
             Err(ReplicaError::Environment(NetError::Refused { path, refusal: Refusal::Foreign { what: "cluster" } })) => {
                 Err(NetError::Refused { path, refusal: Refusal::Foreign { what: "replica, by its name or address" } }.into())

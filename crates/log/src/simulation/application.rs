@@ -6,9 +6,10 @@ use super::driver::Driver;
 use super::ledger::{Answer, Bare, Command, Ledger};
 use crate::error::ReplicaError;
 use crate::handle::Launcher;
+use crate::operation::{Action, Outcome};
 use crate::run::{Admission, replicate};
 use crate::settings::Settings;
-use crate::{Applied, Error, Log, Pending, Replicated, Request, RequestId, StateMachine, SubscriptionError};
+use crate::{Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, StateMachine, SubscriptionError};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
@@ -37,6 +38,7 @@ pub(super) trait Handle {
     fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer>;
     fn read(&self, key: u8) -> Pending<Answer>;
     fn read_ledger(&self) -> Pending<Ledger>;
+    fn operate(&self, action: Action) -> Operation<Outcome>;
     fn subscribe(&self, after: u64) -> Feed;
     /// What the read has seen, the position of the subscription, and the subscription.
     fn read_and_subscribe(&self) -> Later<(Answer, u64, Feed)>;
@@ -89,6 +91,10 @@ impl<S: HasLedger> Handle for Log<S> {
 
     fn read_ledger(&self) -> Pending<Ledger> {
         Log::read(self, |state| state.ledger().clone())
+    }
+
+    fn operate(&self, action: Action) -> Operation<Outcome> {
+        Log::operate(self, action, Some)
     }
 
     fn subscribe(&self, after: u64) -> Feed {

@@ -2,6 +2,7 @@
 
 use super::ledger::Program;
 use super::network::Weather;
+use super::operations::name_of;
 use super::volume::{Content, Volume};
 use super::world::{Crash, Host, Shape, World, address};
 use super::{MS, PEER_PORT, TIMEOUT};
@@ -9,6 +10,7 @@ use crate::environment::lock;
 use crate::error::ReplicaError;
 use crate::handle::StateFault;
 use crate::members::Change;
+use crate::operation::Action;
 use crate::replica::WINDOW;
 use heardof_net::NetError;
 use std::collections::BTreeMap;
@@ -163,14 +165,22 @@ impl World {
     /// Asks for the removal of a member for a while, and perhaps starts it again afterwards.
     pub(super) fn remove(&mut self, host: usize) {
         let request = Change::Remove(address(PEER_PORT, host)).request();
-        for _ in 0..20 {
+        for attempt in 0..20 {
             if self.oracle.borrow().removed.contains(&host) {
                 break;
             }
             let asked = self.random.pick(&self.members());
             let leader = self.hosts[asked].view().leader;
             let asked = if leader < self.hosts.len() && self.random.one_in(2) { leader } else { asked };
-            self.ask(asked, &request);
+            // A handle repeats the request by itself.
+            let action = Action::Remove { name: name_of(host), was_member: false };
+            match (attempt == 0 && self.random.one_in(2)).then(|| self.call_handle(asked, action)).flatten() {
+                Some(call) => {
+                    let is_done = self.finish(call, 10 * TIMEOUT).0.is_some_and(|answer| answer.is_ok());
+                    assert!(!is_done || !self.members().contains(&host), "host {host} is reported to be removed");
+                }
+                None => _ = self.ask(asked, &request),
+            }
             self.run_for(TIMEOUT / 2);
         }
         if self.oracle.borrow().removed.contains(&host) && self.random.one_in(2) {

@@ -33,9 +33,13 @@ enum Fault {
     WrongStore,
     LoseLog,
     OldLog,
+    Transfer,
+    Snapshot,
+    Backup,
 }
 
-const IN_MEMORY: &[Fault] = &[Fault::Weather, Fault::Weather, Fault::Pause, Fault::LoseData, Fault::LoseData, Fault::Panic];
+const IN_MEMORY: &[Fault] =
+    &[Fault::Weather, Fault::Weather, Fault::Pause, Fault::LoseData, Fault::LoseData, Fault::Panic, Fault::Transfer, Fault::Backup];
 const ON_DISK: &[Fault] = {
     use Fault::*;
     &[
@@ -62,6 +66,10 @@ const ON_DISK: &[Fault] = {
         Damage,
         WrongProgram,
         Panic,
+        Transfer,
+        Snapshot,
+        Backup,
+        Backup,
     ]
 };
 
@@ -152,6 +160,9 @@ impl World {
                 self.recover("not all know their cluster", |world| world.is_whole() && knows_cluster(world));
                 self.use_foreign_directory(host);
             }
+            Fault::Transfer => self.transfer_leadership(host),
+            Fault::Snapshot => self.take_snapshot(host),
+            Fault::Backup => _ = self.take_backup(host),
             Fault::Damage => self.damage(host),
             Fault::WrongProgram if self.shape.is_typed => self.use_wrong_program(host),
             Fault::Panic if self.shape.has_store => {
@@ -216,9 +227,11 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
     let mut random = Random(seed);
     let rolls_back = random.one_in(40);
     let recovers = !rolls_back && random.one_in(30);
+    let restores = !rolls_back && !recovers && random.one_in(25);
+    let is_scripted = rolls_back || recovers || restores;
     let mut shape = Shape {
-        replicas: if rolls_back || recovers { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
-        has_disks: rolls_back || recovers || !random.one_in(5),
+        replicas: if is_scripted { 3 } else { random.pick(&[1, 1, 2, 3, 3, 3, 4, 5, 6]) },
+        has_disks: is_scripted || !random.one_in(5),
         is_typed: recovers || !random.one_in(3),
         has_store: false,
         size_divisor: if rolls_back { 1 << 8 } else { random.pick(&[1 << 10, 1 << 12, 1 << 13, 1 << 14]) },
@@ -232,6 +245,8 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
         world.roll_back()
     } else if recovers {
         world.recover_alone()
+    } else if restores {
+        world.restore_among_old_members()
     } else {
         world.storm()
     }
