@@ -51,6 +51,11 @@ fn random_runs_lose_no_acknowledged_write() {
         "stores that are completed from the log",
         "stores without their data directory",
         "recoveries from one data directory",
+        "transfers of the leadership",
+        "snapshots on demand",
+        "backups through a handle",
+        "backups over a connection",
+        "restores among old members",
     ] {
         assert!(coverage.get(event) > Some(&0), "no {event}: {coverage:?}");
     }
