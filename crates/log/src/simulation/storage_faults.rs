@@ -67,6 +67,27 @@ impl World {
         (content.changes_after_install, content.changes_left) = (None, None);
     }
 
+    /// Lets a learner follow a whole cluster for a while. It has no journal, so after a crash it goes on from its store alone.
+    pub(super) fn follow(&mut self) {
+        self.count("learners with a store");
+        let (host, load) = (self.add_host(true), self.load.replace(20 * MS));
+        self.hosts[host].is_learner = true;
+        for _ in 0..3 {
+            self.recover("a learner answers no client", |world| world.hosts[host].clients.answers > 3);
+            let (lifetime, crash) = (self.random.below(5 * TIMEOUT), self.random.pick(&[Crash::Process, Crash::Power]));
+            self.run_for(lifetime);
+            self.crash(host, crash);
+        }
+        self.load = load;
+        self.retire(host);
+    }
+
+    /// A host that is not a member is never started again.
+    fn retire(&mut self, host: usize) {
+        self.oracle.borrow_mut().removed.insert(host);
+        self.hosts[host].error = Some(ReplicaError::Removed);
+    }
+
     /// Starts a member of a whole cluster with a store that is not its own. It has to refuse that, or to go on correctly with it.
     pub(super) fn replace_store(&mut self, host: usize) {
         let store_of = |world: &World, host: usize| lock(&world.hosts[host].volume).store.clone();
@@ -186,9 +207,8 @@ impl World {
         assert!(self.run_until(20 * TIMEOUT, |world| world.hosts[0].view().votes), "{}", self.describe());
         let mut oracle = self.oracle.borrow_mut();
         oracle.members = Members { epoch: self.hosts[0].view().epoch, list: oracle.members.list[..1].to_vec() };
-        oracle.removed.extend(1..3);
         drop(oracle);
-        (1..3).for_each(|host| self.hosts[host].error = Some(ReplicaError::Removed));
+        (1..3).for_each(|host| self.retire(host));
         self.join();
         self.check();
     }

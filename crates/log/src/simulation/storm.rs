@@ -33,6 +33,7 @@ enum Fault {
     WrongStore,
     LoseLog,
     OldLog,
+    Learner,
     Transfer,
     Snapshot,
     Backup,
@@ -74,8 +75,16 @@ const ON_DISK: &[Fault] = {
 };
 
 /// Two in five faults of a cluster with its state on disk.
-const OF_STORES: &[Fault] =
-    &[Fault::CrashAll, Fault::CrashInWrite, Fault::CrashAfterInstall, Fault::WrongStore, Fault::WrongStore, Fault::LoseLog, Fault::OldLog];
+const OF_STORES: &[Fault] = &[
+    Fault::CrashAll,
+    Fault::CrashInWrite,
+    Fault::CrashAfterInstall,
+    Fault::WrongStore,
+    Fault::WrongStore,
+    Fault::LoseLog,
+    Fault::OldLog,
+    Fault::Learner,
+];
 
 impl World {
     /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the time.
@@ -177,12 +186,16 @@ impl World {
                 self.make_whole();
                 self.replace_store(host);
             }
+            Fault::Learner if *pending_removals == 0 => {
+                self.make_whole();
+                self.follow();
+            }
             Fault::LoseLog => self.lose_log(host),
             Fault::OldLog if members.len() >= 3 + *pending_removals => {
                 self.make_whole();
                 self.roll_back_log(host);
             }
-            Fault::CrashAfterInstall | Fault::WrongStore | Fault::OldLog => {}
+            Fault::CrashAfterInstall | Fault::WrongStore | Fault::OldLog | Fault::Learner => {}
             Fault::Panic if self.shape.is_typed && (self.shape.has_disks || members.len() >= 3) => {
                 self.make_whole();
                 self.repair_panic(host);

@@ -48,6 +48,8 @@ fn random_runs_lose_no_acknowledged_write() {
         "lost commits of a store",
         "crashes after the installation of a snapshot",
         "refused stores",
+        "old copies of data directories beside a store",
+        "learners with a store",
         "stores that are completed from the log",
         "stores without their data directory",
         "recoveries from one data directory",

@@ -68,6 +68,8 @@ pub(super) struct Host {
     pub(super) volume: Volume,
     /// It was not among the first members, and is started to join.
     pub(super) is_joiner: bool,
+    /// It is started to follow the members instead, and has no data directory.
+    pub(super) is_learner: bool,
     pub(super) program: Program,
     /// How many milliseconds its wall clock is ahead.
     pub(super) skew: u64,
@@ -133,6 +135,7 @@ impl World {
             machine,
             volume: Volume::default(),
             is_joiner,
+            is_learner: false,
             program: self.hosts.first().map_or(Program::Defective, |first| first.program),
             skew: 0,
             running: None,
@@ -181,7 +184,7 @@ impl World {
         let [peers, clients] = [PEER_PORT, CLIENT_PORT].map(|port| listed.clone().map(|host| address(port, host)).collect());
         let config = Config {
             timeout: Duration::from_nanos(TIMEOUT),
-            storage: self.shape.has_disks.then(|| "data".into()),
+            storage: (self.shape.has_disks && !self.hosts[host].is_learner).then(|| "data".into()),
             secret: SECRET.into(),
             compare_every: Duration::from_millis(500),
             ends: || IS_TERMINATED.get(),
@@ -198,7 +201,8 @@ impl World {
         let asked = self.random.pick(if running.is_empty() { &others } else { &running });
         let heartbeat = self.ask(asked, &Heartbeat::default().to_string()).and_then(|text| Heartbeat::parse(&text));
         let contact = heartbeat.and_then(|heartbeat| Some(Contact { heartbeat, members: Members::parse(&self.ask(asked, "")?)? }));
-        (config, Start::Join(address(CLIENT_PORT, asked).into()), Some(contact.ok_or(io::ErrorKind::TimedOut.into())))
+        let start = if self.hosts[host].is_learner { Start::Learner } else { Start::Join };
+        (config, start(address(CLIENT_PORT, asked).into()), Some(contact.ok_or(io::ErrorKind::TimedOut.into())))
     }
 
     /// A new process at a host.
