@@ -1,9 +1,14 @@
 //! The SQLite service while its processes are killed. `MEGABYTES=2000 KILLS=50` and `LEADERS=100` make campaigns of these tests.
 
+#[path = "../sqlite/src/database.rs"]
+mod database;
 mod http;
+#[path = "../sqlite/src/tables.rs"]
+mod tables;
 
 use heardof_linear::{Object, Operation, broken};
 use heardof_log::admin::{Access, Admin};
+use heardof_log::testing::Kit;
 use heardof_net::reserve_addresses;
 use http::{PATIENCE, Servers, Stop, ask, ask_with, await_start, now};
 use std::collections::BTreeMap;
@@ -17,6 +22,20 @@ const DOCUMENT_BYTES: usize = 250_000;
 const MAX_MEMORY_MB: u64 = 300;
 /// How many operations of a client use the same counter. The search for a linearization is exponential in the unanswered ones.
 const OPERATIONS_PER_KEY: usize = 40;
+
+#[test]
+fn the_database_passes_the_test_kit() {
+    const NAMES: [&str; 3] = ["a", "b", "c"];
+    let rows = |db: &rusqlite::Connection| NAMES.map(|name| (tables::document(db, name), tables::counter(db, name)));
+    Kit::on_disk(database::Database::open, move |database| rows(&database.connection))
+        .generate(|random| match random.pick(&NAMES).into() {
+            name if random.one_in(2) => tables::Command::Put { name, text: random.below(100).to_string() },
+            name => tables::Command::Add { name, amount: random.pick(&[1, -7, i64::MAX]) },
+        })
+        .seeds(0..1)
+        .run()
+        .unwrap();
+}
 
 fn setting(name: &str, default: usize) -> usize {
     std::env::var(name).map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
