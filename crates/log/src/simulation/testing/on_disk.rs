@@ -141,7 +141,7 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
                 commit(&mut copy)?;
                 // Neither a restart nor a snapshot may have this command.
                 apply(&mut copy, entry)?;
-                let cause = if position / RESTORE_EVERY % 2 == 0 {
+                let cause = if (position / RESTORE_EVERY).is_multiple_of(2) {
                     copy.sync()?;
                     let directory = copy.directory.clone();
                     drop(copy);
