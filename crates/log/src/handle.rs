@@ -48,7 +48,7 @@ use crate::environment::{Environment, thread};
 use crate::error::ReplicaError;
 use crate::run::{Admission, Driver};
 use crate::settings::Settings;
-use crate::{Address, Builder, Config, Metrics, Start};
+use crate::{Address, Config, Metrics, Start};
 use command::RecordKind;
 use entries::Entries;
 use executor::Executor;
@@ -141,7 +141,7 @@ impl<S: Replicated> Log<S> {
     /// # Errors
     /// As for [`join`](Log::join).
     pub fn start(config: Config, start: Start, state: S) -> Pending<Log<S>> {
-        Builder::new(config).start(start).open(state)
+        Log::launch(config.into(), start, state)
     }
 
     pub(crate) fn launch(config: Settings, start: Start, state: S) -> Pending<Log<S>> {
@@ -172,7 +172,7 @@ impl<S: Replicated> Log<S> {
     /// # Errors
     /// Those of that function.
     pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
-        Builder::new(config.clone()).recover(state)
+        with_machine(&config.clone().into(), state, |machine| crate::recover(config, machine))
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {
@@ -276,7 +276,7 @@ impl<S: Replicated> Log<S> {
     }
 
     /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the beginning of the log. The replica must
-    /// [keep entries](Builder::keep_entries).
+    /// [keep entries](crate::Builder::keep_entries).
     pub fn subscribe(&self, after: u64) -> Subscription<S> {
         Subscription::new(self.0.0.entries.clone(), after)
     }

@@ -65,3 +65,17 @@ fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
     let next = keeping(&configs, 1 << 20)[0].subscribe(position).try_next();
     assert!(matches!(next, Err(SubscriptionError::Lagged { .. })), "a recovery may have lost what the subscriber has seen: {next:?}");
 }
+
+/// The slots that it lacks may say that a replayed command has panicked in an earlier program.
+#[test]
+fn a_restarted_replica_gives_out_entries_only_when_it_has_caught_up() {
+    let configs = with_disks(2, &folder("unconfirmed"));
+    let logs = keeping(&configs, 1 << 20);
+    assert_eq!(add(&logs[0], "a", 1), Ok(1));
+    logs.iter().for_each(|log| log.close().wait().expect("it ends"));
+    let alone = keeping(&configs[..1], 1 << 20).remove(0);
+    let mut entries = alone.subscribe(0);
+    assert_eq!((alone.metrics().get("commands_applied_total"), entries.try_next()), (Some(1), Ok(None)));
+    let _other = open(&configs[1..]);
+    assert_eq!(entries.wait().map(|applied| applied.command), Ok(Command::Add("a".into(), 1)));
+}

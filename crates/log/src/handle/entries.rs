@@ -48,6 +48,9 @@ struct Buffer {
     floor: u64,
     /// Later entries wait for the verdict on a command that has panicked.
     released: u64,
+    /// A read has been answered since the start. Until then the log may hold a verdict against a command that an earlier program has
+    /// panicked at, and that this one has executed.
+    is_current: bool,
     /// No subscriber has taken a later entry.
     delivered: u64,
     waiting: Vec<Sender<()>>,
@@ -89,6 +92,13 @@ impl Entries {
     pub(crate) fn release(&self, index: u64) {
         let mut buffer = lock(&self.buffer);
         buffer.released = buffer.released.max(index);
+        buffer.wake();
+    }
+
+    /// The replica has answered a read.
+    pub(crate) fn confirm(&self) {
+        let mut buffer = lock(&self.buffer);
+        buffer.is_current = true;
         buffer.wake();
     }
 
@@ -140,7 +150,7 @@ impl Entries {
             return Err(SubscriptionError::Lagged { missed_until: buffer.floor });
         }
         let next = buffer.entries.get(buffer.entries.partition_point(|label| label.index <= index));
-        if let Some((command, &label)) = next.filter(|(_, label)| label.index <= buffer.released) {
+        if let Some((command, &label)) = next.filter(|(_, label)| buffer.is_current && label.index <= buffer.released) {
             let command = command.to_vec();
             buffer.delivered = buffer.delivered.max(label.index);
             return Ok(Next::Entry(label, command));

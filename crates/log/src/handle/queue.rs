@@ -239,6 +239,13 @@ enum Opening {
 
 impl<S: Replicated> Program<S> {
     pub(crate) fn new(queue: Arc<Queue<S>>, requests: Rc<RefCell<Requests<S>>>, system: Arc<dyn System>) -> Program<S> {
+        if queue.entries.are_kept() {
+            let entries = queue.entries.clone();
+            requests.borrow_mut().put_question(Box::new(move |view, _| {
+                view.iter().for_each(|_| entries.confirm());
+                None
+            }));
+        }
         Program { queue, requests, taken: Strings::default(), opening: Opening::Starting, system }
     }
 
