@@ -12,6 +12,8 @@ use std::sync::{Arc, Mutex};
 pub(super) const GROWTH_BYTES: u64 = 1 << 20;
 /// The next journal is filled in parts of this size.
 const PART_BYTES: u64 = 256 << 10;
+/// A job that is behind writes up to so many parts before it syncs and pauses. One at a time would fill only about 40 MB a second.
+const MAX_PARTS_PER_SYNC: u64 = 8;
 
 pub(super) struct JournalFile {
     file: Box<dyn File>,
@@ -67,6 +69,8 @@ pub(super) struct NextJournal {
     file: Arc<Mutex<io::Result<Box<dyn File>>>>,
     /// How many bytes the job has been told to fill.
     requested: u64,
+    /// How many requested parts the job has not begun.
+    backlog: Arc<Mutex<u64>>,
     stage: Stage,
 }
 
@@ -82,7 +86,7 @@ impl NextJournal {
         let worker = files.env.system.worker();
         let (job_files, job_path, job_file) = (files.clone(), path.clone(), file.clone());
         worker.submit(Box::new(move || *lock(&job_file) = open_spare(&job_files, &job_path)));
-        NextJournal { files: files.clone(), path, file, requested: 0, stage: Stage::Filling(worker) }
+        NextJournal { files: files.clone(), path, file, requested: 0, backlog: Arc::default(), stage: Stage::Filling(worker) }
     }
 
     /// Lets the job fill the first `bytes` of the file.
@@ -92,8 +96,9 @@ impl NextJournal {
         let part = PART_BYTES.min(size / 4);
         while self.requested + part <= bytes.min(size) {
             self.requested += part;
-            let (files, file) = (self.files.clone(), self.file.clone());
-            worker.submit(Box::new(move || attempt(&file, |file| files.write_slowly(file, &vec![FILLER; part as usize]))));
+            *lock(&self.backlog) += 1;
+            let (files, file, backlog) = (self.files.clone(), self.file.clone(), self.backlog.clone());
+            worker.submit(Box::new(move || attempt(&file, |file| fill_backlog(&files, file, &backlog, part))));
         }
         if self.requested < size {
             return NextJournal { stage: Stage::Filling(worker), ..self };
@@ -116,6 +121,18 @@ impl NextJournal {
         let file = file.inspect_err(|_| self.files.discard(&self.path))?;
         Ok(JournalFile { file, temporary: Some(self.path), used: 0, capacity: self.requested })
     }
+}
+
+/// Writes the next requested parts, unless earlier steps have written them all.
+fn fill_backlog(files: &Files, file: &mut dyn File, backlog: &Mutex<u64>, part_bytes: u64) -> io::Result<()> {
+    let parts = lock(backlog).min(MAX_PARTS_PER_SYNC);
+    if parts == 0 {
+        return Ok(());
+    }
+    *lock(backlog) -= parts;
+    let part = vec![FILLER; part_bytes as usize];
+    (1..parts).try_for_each(|_| file.write_all(&part))?;
+    files.write_slowly(file, &part)
 }
 
 fn open_spare(files: &Files, path: &std::path::Path) -> io::Result<Box<dyn File>> {
