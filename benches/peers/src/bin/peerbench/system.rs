@@ -1,0 +1,89 @@
+//! The systems that are measured, and how their replicas are built.
+
+use anyhow::{Context, Result, ensure};
+use clap::ValueEnum;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, ValueEnum)]
+pub enum System {
+    /// heardof-log's handle, with the replica on the thread that serves the clients.
+    Handle,
+    /// The handle, with the replica on a thread of its own.
+    HandleThread,
+    /// heardof-log's bare replica, with untyped commands.
+    Bare,
+    /// The catalogue's Raft in heardof-runtime.
+    Raft,
+    /// Replication without consensus.
+    Floor,
+    /// OmniPaxos 0.2.4.
+    Omnipaxos,
+    /// openraft 0.10.0-alpha.37.
+    Openraft,
+}
+
+/// Where the program of a replica comes from.
+enum Program {
+    Example { package: &'static str, name: &'static str },
+    Own { name: &'static str, features: &'static str },
+}
+
+impl System {
+    /// The program of a replica, and its first argument.
+    pub fn command(self) -> (PathBuf, Option<&'static str>) {
+        let path = match self.program() {
+            Program::Example { name, .. } => project().join("target/release/examples").join(name),
+            Program::Own { name, .. } => own().join("target/release").join(name),
+        };
+        (path, (self == System::HandleThread).then_some("--own-thread"))
+    }
+
+    fn program(self) -> Program {
+        match self {
+            System::Handle | System::HandleThread => Program::Example { package: "heardof-log", name: "peer_handle" },
+            System::Bare => Program::Example { package: "heardof-log", name: "peer" },
+            System::Raft => Program::Example { package: "heardof-runtime", name: "peer_raft" },
+            System::Floor => Program::Own { name: "floor-node", features: "" },
+            System::Omnipaxos => Program::Own { name: "omnipaxos-node", features: "" },
+            System::Openraft => Program::Own { name: "openraft-node", features: "openraft" },
+        }
+    }
+}
+
+impl fmt::Display for System {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            System::Handle => "handle, local",
+            System::HandleThread => "handle, own thread",
+            System::Bare => "bare replica",
+            System::Raft => "catalogue's Raft",
+            System::Floor => "no consensus",
+            System::Omnipaxos => "OmniPaxos",
+            System::Openraft => "openraft",
+        })
+    }
+}
+
+/// Builds the replicas, each with the release profile of its workspace.
+pub fn build(systems: &[System]) -> Result<()> {
+    for system in systems {
+        let (directory, target) = match system.program() {
+            Program::Example { package, name } => (project(), ["--package", package, "--example", name]),
+            Program::Own { name, features } => (own().into(), ["--bin", name, "--features", features]),
+        };
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.current_dir(directory).args(["build", "--release", "--target-dir", "target"]).args(target);
+        ensure!(cargo.status().context("cannot run cargo")?.success(), "cannot build the replica of `{system}`");
+    }
+    Ok(())
+}
+
+fn own() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn project() -> PathBuf {
+    own().join("../..")
+}
