@@ -50,6 +50,7 @@ chapters! {
     Addresses = "../../../docs/book/src/addresses.md";
     Recovery = "../../../docs/book/src/recovery.md";
     Embed = "../../../docs/book/src/embed.md";
+    LogEventLoop = "../../../docs/book/src/log-event-loop.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     Retries = "../../../docs/book/src/retries.md";
     Subscriptions = "../../../docs/book/src/subscriptions.md";

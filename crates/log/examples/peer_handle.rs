@@ -1,14 +1,24 @@
-//! The same [benchmark](harness) through a handle: a thread for each client proposes typed commands and waits for their answers.
+//! The same [benchmark](harness) through a handle: Tokio tasks propose typed commands and await their answers.
+//!
+//! The replica runs on the thread of these tasks. With `--own-thread` it has a thread of its own.
 
+#[path = "harness/drive.rs"]
+mod drive;
 mod harness;
 #[path = "harness/payload.rs"]
 mod payload;
 
+use drive::drive;
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
-use heardof_log::{Config, Entry, Log, State};
+use heardof_log::{Builder, Config, Entry, Log, Pending, State};
 use payload::Payload;
-use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpListener;
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+
+/// How many reads of one client may have unanswered requests.
+const MAX_OPEN_READS: usize = 1024;
 
 impl State for Fold {
     type Command = Payload;
@@ -18,45 +28,69 @@ impl State for Fold {
     }
 }
 
-fn serve(log: &Log<Fold>, mut client: TcpStream) -> Option<()> {
-    client.set_nodelay(true).ok()?;
-    let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
+/// The replies to the requests of one read, and the commands that must be applied before they are sent.
+type Replies = (Vec<u8>, Vec<Pending<()>>);
+
+async fn read_requests(log: Log<Fold>, mut client: OwnedReadHalf, replies: Sender<Replies>) -> Option<()> {
+    let (mut buffer, mut filled) = (vec![0; 1 << 20], 0);
     loop {
-        filled += client.read(&mut buffer[filled..]).ok().filter(|count| *count > 0)?;
-        let (mut rest, mut payloads) = (&buffer[..filled], vec![]);
+        filled += client.read(&mut buffer[filled..]).await.ok().filter(|count| *count > 0)?;
+        let (mut rest, mut payloads, mut out) = (&buffer[..filled], vec![], vec![]);
         while let Some(request) = harness::request(&mut rest) {
             let (id, payload) = request.split_first_chunk()?;
-            let answer = match u64::from_le_bytes(*id) {
+            let reply = match u64::from_le_bytes(*id) {
                 ASK_LEADER if log.status().leads => ASK_LEADER,
                 ASK_LEADER => NOT_LEADER,
-                ASK_DIGEST => log.read(|state| state.fold ^ state.count).wait().ok()?,
+                ASK_DIGEST => log.read(|state| state.fold ^ state.count).await.ok()?,
                 id => {
                     payloads.push(payload);
                     id
                 }
             };
-            out.extend_from_slice(&answer.to_le_bytes());
+            out.extend_from_slice(&reply.to_le_bytes());
         }
         let answers = log.propose_all(payloads.iter().map(|payload| Payload(payload.to_vec())));
+        replies.send((out, answers)).await.ok()?;
         let used = filled - rest.len();
         buffer.copy_within(used..filled, 0);
         filled -= used;
-        // The last one first: then the thread sleeps once.
-        answers.into_iter().rev().try_for_each(|answer| answer.wait()).ok()?;
-        client.write_all(&out).ok()?;
-        out.clear();
     }
 }
 
-fn main() -> Result<(), Box<dyn std::error::Error>> {
+async fn write_replies(mut client: OwnedWriteHalf, mut replies: Receiver<Replies>) -> Option<()> {
+    loop {
+        let (out, answers) = replies.recv().await?;
+        // The last one first: then the task is woken once.
+        for answer in answers.into_iter().rev() {
+            answer.await.ok()?;
+        }
+        client.write_all(&out).await.ok()?;
+    }
+}
+
+async fn serve() -> Result<(), Box<dyn std::error::Error>> {
     let config = harness::config()?;
-    let listener = TcpListener::bind(config.client_addresses[config.me].to_string())?;
+    let listener = TcpListener::bind(config.client_addresses[config.me].to_string()).await?;
     // The client port is taken, so both addresses of the replica share the other one.
     let at = |service: &str| config.peer_addresses.iter().map(|port| format!("{port}/{service}").parse()).collect::<Result<_, _>>();
-    let log = Log::open(Config { peer_addresses: at("votes")?, client_addresses: at("log")?, ..config }).wait()?;
-    for client in listener.incoming() {
-        let (log, client) = (log.clone(), client?);
-        std::thread::spawn(move || serve(&log, client));
+    let builder = Builder::new(Config { peer_addresses: at("votes")?, client_addresses: at("log")?, ..config });
+    let log = if std::env::args().any(|word| word == "--own-thread") {
+        builder.open(Fold::default()).await?
+    } else {
+        let (replica, log) = builder.open_local(Fold::default())?;
+        tokio::task::spawn_local(drive(replica));
+        log.await?
+    };
+    loop {
+        let (client, _) = listener.accept().await?;
+        client.set_nodelay(true)?;
+        let ((reader, writer), (sender, receiver)) = (client.into_split(), channel(MAX_OPEN_READS));
+        tokio::task::spawn_local(read_requests(log.clone(), reader, sender));
+        tokio::task::spawn_local(write_replies(writer, receiver));
     }
-    Ok(())
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    tokio::task::LocalSet::new().run_until(serve()).await
 }

@@ -1,8 +1,9 @@
 //! Starts a replica with settings that a [`Config`] cannot hold.
 
 use crate::environment::Environment;
+use crate::handle::Launcher;
 use crate::settings::Settings;
-use crate::{Address, Config, Error, Event, Log, Pending, Protocol, Replicated, RestoreError, Restored, Start, StateMachine};
+use crate::{Address, Config, Error, Event, LocalReplica, Log, Pending, Protocol, Replicated, RestoreError, Restored, Start, StateMachine};
 use heardof_net::{NetError, Served};
 use std::convert::Infallible;
 use std::fmt;
@@ -117,6 +118,16 @@ impl Builder {
     /// Those of that function.
     pub fn open<S: Replicated>(self, state: S) -> Pending<Log<S>> {
         Log::launch(self.settings.for_new_run(), self.start, state)
+    }
+
+    /// Like [`open`](Builder::open), but the replica has no thread: the caller runs the [`LocalReplica`] in its own event loop. For a
+    /// joiner or a learner, the call blocks until a member has answered.
+    ///
+    /// # Errors
+    /// If the configuration is invalid or names a [shared thread](Config::thread), or no member answers. The pending handle has the others.
+    pub fn open_local<S: Replicated>(self, state: S) -> Result<(LocalReplica, Pending<Log<S>>), Error> {
+        let (launcher, pending) = Launcher::new(self.settings.for_new_run());
+        launcher.into_local(&self.start, state).map(|replica| (replica, pending))
     }
 
     /// [Recovers](crate::recover) the folder of a log that began with this state, as [`Log::recover`] does.

@@ -1,5 +1,6 @@
 //! The handle of a replica in this process.
 
+mod blocking;
 mod command;
 mod completed;
 mod digest;
@@ -10,6 +11,7 @@ mod executor;
 mod fault;
 mod head;
 mod in_memory;
+mod local;
 mod machine;
 mod on_disk;
 mod operations;
@@ -34,6 +36,7 @@ pub use executor::Replicated;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::StateFault;
 pub(crate) use fault::message;
+pub use local::LocalReplica;
 pub use operations::Operation;
 pub use pending::Pending;
 pub use queue::MAX_QUEUED;
@@ -320,6 +323,17 @@ impl<S: Replicated> Launcher<S> {
     pub(crate) fn new(settings: Settings) -> (Launcher<S>, Pending<Log<S>>) {
         let (sender, pending) = Pending::new();
         (Launcher(Arc::new(Queue::new(sender, settings))), pending)
+    }
+
+    /// Prepares the replica for the event loop of the calling thread.
+    pub(crate) fn into_local(self, start: &Start, state: S) -> Result<LocalReplica, Error> {
+        let queue = self.0.clone();
+        if queue.settings.thread.is_some() {
+            return Err(Error::Failed("a local replica runs on the caller's thread: expected no `Config::thread`".into()));
+        }
+        let admission = Admission::ask(&Environment::os(), &queue.settings, start).map_err(|error| Error::Failed(error.to_string()))?;
+        let replica = async move |scheduler: Scheduler| _ = self.run(&scheduler, &admission, state).await;
+        LocalReplica::new(replica, move || queue.end(&Error::Closed)).map_err(|error| Error::Failed(error.to_string()))
     }
 
     /// Runs the replica, and answers what is open when it ends. Returns how it has ended, or the message of a panic.

@@ -124,7 +124,7 @@ pub use events::Event;
 pub use handle::Operation;
 pub use handle::{Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError};
 pub use handle::{Commit, DiskSnapshot, DiskState, OnDisk, StorageError};
-pub use handle::{Entry, Error, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
+pub use handle::{Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch};
 pub use heardof_net::{Address, SharedThread};
 pub use machine::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece};
 pub use members::{Member, Members};

@@ -6,6 +6,8 @@ mod commands;
 mod divergence;
 mod idle;
 mod limits;
+#[cfg(unix)]
+mod local;
 mod members;
 mod monitoring;
 mod operations;

@@ -234,7 +234,9 @@ impl Host {
 
     /// Lets the other nodes of this thread run instead of waiting so long. Returns how long it may still [wait](Host::wait).
     pub(crate) async fn yield_to(&self, scheduler: &Scheduler, at_most: Duration) -> Duration {
-        scheduler.wait(self.transport.registry(), if self.transport.has_more() { Duration::ZERO } else { at_most }).await
+        // The scheduler learns only of new events, and not of those for which the last wait had no room.
+        let has_more = self.transport.has_more() || self.events().iter().count() >= self.events().capacity();
+        scheduler.wait(self.transport.registry(), if has_more { Duration::ZERO } else { at_most }).await
     }
 
     /// What the last wait was told of the network.

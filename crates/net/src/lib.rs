@@ -56,7 +56,7 @@ pub use lock::FileLock;
 pub use random::random_seed;
 pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
-pub use thread::{Scheduler, SharedThread};
+pub use thread::{PolledNode, Scheduler, SharedThread};
 pub use tls::{AUTHORITY, Certificates, certificate_files, certificate_name};
 
 #[deprecated(note = "renamed to `Workload`")]

@@ -170,6 +170,7 @@ pub async fn serve_on<P: Process>(
     hosted.handle_start(0);
     let mut clients = host.clients(cluster, me, clients)?;
     let mut alarms = vec![];
+    scheduler.begin();
     loop {
         let goes_on = hosted.app.turn(&mut hosted.node, host.time());
         hosted.app.answer(&mut clients);

@@ -1,4 +1,5 @@
-//! Several nodes on one thread. Each is a future that yields where a node with a thread of its own would wait for the network.
+//! Nodes without a thread of their own: several share one, or an application polls one in its event loop. Each is a future that yields
+//! where it would wait for the network.
 
 use crate::clock::now;
 use mio::{Events, Poll, Registry, Token};
@@ -30,17 +31,29 @@ pub struct SharedThread {
     waker: Arc<mio::Waker>,
 }
 
-/// How a node waits: by blocking its own thread, or by yielding a [`SharedThread`].
+/// A node in the event loop of an application. On Unix, its file descriptor becomes readable when it needs a [turn](PolledNode::turn).
+#[non_exhaustive]
+pub struct PolledNode {
+    /// The node has a new event queue each time it is served, and the application watches one descriptor.
+    poll: Poll,
+    events: Events,
+    waiter: Rc<Waiter>,
+    task: Option<Task>,
+}
+
+/// How a node waits: by blocking its own thread, or by yielding to a [`SharedThread`] or to the owner of a [`PolledNode`].
 #[derive(Debug)]
 pub struct Scheduler(Option<Rc<Waiter>>);
 
-/// A node of a shared thread.
+/// A node that yields.
 #[derive(Debug)]
 struct Waiter {
     registry: Rc<Registry>,
     token: Token,
     /// When it has its next turn at the latest.
     due: Cell<Instant>,
+    /// Its current event queue is registered.
+    is_watched: Cell<bool>,
 }
 
 impl SharedThread {
@@ -75,7 +88,7 @@ fn take_turns(mut poll: Poll, registry: &Rc<Registry>, started: &Receiver<Start>
         match started.try_recv() {
             Ok(start) => {
                 token.0 += 1;
-                let waiter = Rc::new(Waiter { registry: registry.clone(), token, due: now().into() });
+                let waiter = Rc::new(Waiter::new(registry.clone(), token));
                 nodes.insert(token, (waiter.clone(), start(Scheduler(Some(waiter)))));
                 continue;
             }
@@ -92,6 +105,42 @@ fn take_turns(mut poll: Poll, registry: &Rc<Registry>, started: &Receiver<Start>
     }
 }
 
+impl PolledNode {
+    /// Prepares a node, which starts in its first turn. It may await nothing but [`serve_on`](crate::serve_on).
+    ///
+    /// # Errors
+    /// If the system has no more open files.
+    pub fn new(node: impl AsyncFnOnce(Scheduler) + 'static) -> io::Result<PolledNode> {
+        let poll = Poll::new()?;
+        let waiter = Rc::new(Waiter::new(poll.registry().try_clone()?.into(), Token(0)));
+        let task: Task = Box::pin(node(Scheduler(Some(waiter.clone()))));
+        Ok(PolledNode { poll, events: Events::with_capacity(4), waiter, task: Some(task) })
+    }
+
+    /// Runs one turn of the node. Returns the longest time until the next one, or `None` if the node has ended.
+    pub fn turn(&mut self) -> Option<Duration> {
+        // Linux derives the readiness of nested event queues from the innermost one. Elsewhere only polling resets it.
+        if cfg!(not(target_os = "linux")) {
+            let _ = self.poll.poll(&mut self.events, Some(Duration::ZERO));
+        }
+        self.task.take_if(|task| task.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready());
+        self.task.as_ref().map(|_| self.waiter.due.get().saturating_duration_since(now()))
+    }
+}
+
+#[cfg(unix)]
+impl std::os::fd::AsFd for PolledNode {
+    fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
+        self.poll.registry().as_fd()
+    }
+}
+
+impl std::fmt::Debug for PolledNode {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("PolledNode").field("has_ended", &self.task.is_none()).finish_non_exhaustive()
+    }
+}
+
 impl Scheduler {
     /// Runs a node on the current thread.
     ///
@@ -104,10 +153,16 @@ impl Scheduler {
         }
     }
 
+    /// The node has a new event queue.
+    pub(crate) fn begin(&self) {
+        self.0.as_ref().inspect(|waiter| waiter.is_watched.set(false));
+    }
+
     /// Lets other nodes run until `network` has events, at most so long. Returns how long the node may still block.
     pub(crate) async fn wait(&self, network: &Registry, at_most: Duration) -> Duration {
         let Some(waiter) = &self.0 else { return at_most };
-        waiter.due.set(now() + if waiter.watch(network).is_ok() { at_most } else { at_most.min(UNWATCHED) });
+        waiter.is_watched.set(waiter.is_watched.get() || waiter.watch(network).is_ok());
+        waiter.due.set(now() + if waiter.is_watched.get() { at_most } else { at_most.min(UNWATCHED) });
         let mut has_yielded = false;
         std::future::poll_fn(|_| if std::mem::replace(&mut has_yielded, true) { task::Poll::Ready(()) } else { task::Poll::Pending }).await;
         Duration::ZERO
@@ -115,7 +170,11 @@ impl Scheduler {
 }
 
 impl Waiter {
-    /// The queue of a node's events is readable when it has some. Registering it again reports those that are there already.
+    fn new(registry: Rc<Registry>, token: Token) -> Waiter {
+        Waiter { registry, token, due: now().into(), is_watched: false.into() }
+    }
+
+    /// The queue of a node's events is readable when it has some. Registering it reports those that are there already.
     #[cfg(unix)]
     fn watch(&self, network: &Registry) -> io::Result<()> {
         let queue = std::os::fd::AsRawFd::as_raw_fd(network);

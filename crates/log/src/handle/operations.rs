@@ -1,5 +1,6 @@
 //! Operating a cluster through a handle: `log.transfer_leadership("b").await?`.
 
+use super::blocking::assert_may_block;
 use super::{Log, Replicated};
 use crate::operation::{Action, Answer, OperationError, Outcome};
 use crate::{Backup, Progress};
@@ -93,11 +94,14 @@ impl<T> Operation<T> {
     /// Those of the operation.
     ///
     /// # Panics
-    /// If it was polled as a future before.
+    /// If it was polled as a future before, or if it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
     pub fn wait(mut self) -> Result<T, OperationError> {
         let Some(Receiver::Blocking(receiver)) = self.receiver.take() else {
             panic!("`wait` was called on an `Operation` that was already polled")
         };
+        if !receiver.has_message() && !receiver.is_closed() {
+            assert_may_block();
+        }
         self.result(receiver.recv().ok())
     }
 

@@ -1,5 +1,6 @@
 //! An answer that is still to come.
 
+use super::blocking::assert_may_block;
 use crate::Error;
 use std::future::{Future, IntoFuture};
 use std::pin::Pin;
@@ -38,10 +39,15 @@ impl<T> Pending<T> {
     /// Those of the request.
     ///
     /// # Panics
-    /// If it was polled as a future before.
+    /// If it was polled as a future before, or if it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
     pub fn wait(self) -> Result<T, Error> {
         match self.0 {
-            State::Asked(receiver) => receiver.recv().unwrap_or(Err(Error::Unknown)),
+            State::Asked(receiver) => {
+                if !receiver.has_message() && !receiver.is_closed() {
+                    assert_may_block();
+                }
+                receiver.recv().unwrap_or(Err(Error::Unknown))
+            }
             State::Known(answer) => answer,
             State::Polled(_) | State::Taken => panic!("`wait` was called on a `Pending` that was already polled"),
         }

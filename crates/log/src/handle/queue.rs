@@ -1,5 +1,6 @@
 //! The queue from handles in any thread to the replica's thread.
 
+use super::blocking::may_block;
 use super::entries::Entries;
 use super::pending::Sender;
 use super::requests::{Answering, Proposal, Question, REQUEST_BYTES, Requests};
@@ -137,6 +138,11 @@ impl<S: Replicated> Queue<S> {
 
     #[cold]
     fn wait_for_room<'a>(&'a self, mut waiting: MutexGuard<'a, Waiting<S>>) -> Result<MutexGuard<'a, Waiting<S>>, Error> {
+        if !may_block() {
+            return Err(Error::Refused(format!(
+                "{MAX_QUEUED} bytes of requests wait, and this thread runs a replica; await answers first"
+            )));
+        }
         if waiting.pressure == Pressure::Stalled {
             return Err(Error::Refused(format!("{MAX_QUEUED} bytes of requests wait, and the log makes no progress; try again later")));
         }

@@ -1,5 +1,6 @@
 //! An answer that is still to come, with a time-out and cancellation.
 
+use super::blocking::assert_may_block;
 use super::error::{Error, RequestError};
 use super::pending::{Pending, Sender};
 use futures_timer::Delay;
@@ -111,12 +112,18 @@ impl<T> Request<T> {
     ///
     /// # Errors
     /// Those of the request.
+    ///
+    /// # Panics
+    /// If it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
     pub fn wait(mut self) -> Result<T, RequestError> {
         let waker = Waker::from(Arc::new(Unparker(std::thread::current())));
         loop {
             match Pin::new(&mut self).poll(&mut Context::from_waker(&waker)) {
                 Poll::Ready(outcome) => return outcome,
-                Poll::Pending => std::thread::park(),
+                Poll::Pending => {
+                    assert_may_block();
+                    std::thread::park();
+                }
             }
         }
     }
