@@ -4,7 +4,7 @@
 //! The exception is a state that was taken from another replica.
 
 use super::Replica;
-use crate::error::MachineStep;
+use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed, SnapshotWriter, StateMachine};
 use crate::standing::Standing;
@@ -14,6 +14,17 @@ use std::sync::Arc;
 /// A batch is committed when its commands have this many bytes, or after this many nanoseconds.
 const BATCH_BYTES: usize = 4 << 20;
 const BATCH_TIME: u64 = 100_000_000;
+
+/// A replica commits only what it has journaled, so these journals lack votes that it has cast.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "this replica has committed its state on disk up to slot {stored}, but its journals end at slot {journaled}; was the data directory \
+     replaced by an older copy? Put it back, or remove both it and the state"
+)]
+struct JournalsBehind {
+    stored: u64,
+    journaled: u64,
+}
 
 /// When the next batch is due.
 #[derive(Default)]
@@ -57,13 +68,17 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the journals still say where this replica may vote, although its storage is ahead of them. They end at the slot `journaled`.
     ///
     /// They do after a crash just after it took the state of another replica, and the others may need its vote. The exceptions are those of
-    /// a running replica that takes a state of a later epoch.
-    pub(crate) fn keeps_place(&self, own: SocketAddr, standing: &Standing, votes_from: u64, journaled: u64) -> bool {
-        // A replica commits only what it has journaled, so these journals are an old copy that lacks votes.
-        let is_own_commit = self.machine.own_storage().is_some_and(|committed| standing.life.is_none_or(|life| life == committed.life));
+    /// a running replica that takes a state of a later epoch. If the journals are an old copy, the replica fails.
+    pub(crate) fn keeps_place(&mut self, own: SocketAddr, standing: &Standing, votes_from: u64, journaled: u64) -> bool {
+        if self.machine.own_storage().is_some_and(|committed| standing.life == Some(committed.life)) {
+            // Asking the others would not help: they know its life, and would tell a founder that it has never voted.
+            let fault = JournalsBehind { stored: self.applied, journaled };
+            self.fail(ReplicaError::Machine(MachineStep::ReadSnapshot, Some(Arc::new(fault))));
+            return false;
+        }
         let life = standing.ticket.map_or(0, |ticket| ticket.member.life);
         let is_replaced = self.members().list.iter().any(|member| member.peer == own && member.life != life);
-        !is_own_commit && !is_replaced && votes_from <= journaled
+        !is_replaced && votes_from <= journaled
     }
 
     /// The first slot that is not applied in a snapshot that is taken now. Own storage is frozen as of its last commit.

@@ -133,21 +133,24 @@ impl World {
         }
     }
 
-    /// Starts one of three or more members of a whole cluster with its store and an old copy of its data directory, which lacks votes.
+    /// Starts a member of a whole cluster with its store and an old copy of its data directory, which lacks votes. It has to refuse that.
     pub(super) fn roll_back_log(&mut self, host: usize) {
         let mut old = lock(&self.hosts[host].volume).clone();
         let applied = self.hosts[host].view().applied;
         let load = self.load.replace(5 * MS);
         assert!(self.run_until(30_000 * MS, |world| world.hosts[host].view().applied > applied + 4), "host {host} does not apply");
-        self.run_for(5 * TIMEOUT);
+        self.load = None;
+        self.run_for(10 * TIMEOUT);
         self.load = load;
         self.crash(host, Crash::Process);
         self.count("old copies of data directories beside a store");
         old.store = lock(&self.hosts[host].volume).store.clone();
         old.detach();
-        self.hosts[host].volume = Volume::new(old.into());
+        let own = std::mem::replace(&mut self.hosts[host].volume, Volume::new(old.into()));
         self.start(host);
-        assert!(!self.hosts[host].view().votes, "host {host} votes at once with an old copy of its journals");
+        let error = self.hosts[host].error.take().map(|error| error.to_string());
+        assert!(error.as_ref().is_some_and(|error| error.contains("its journals end")), "host {host} starts with old journals: {error:?}");
+        self.hosts[host].volume = own;
     }
 
     /// Starts a replica with its store and an empty data directory. It has to refuse that, also at the second attempt.

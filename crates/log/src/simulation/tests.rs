@@ -273,6 +273,14 @@ fn a_change_is_not_decided_after_its_caller_has_given_up() {
     assert_eq!(world.members(), [0, 1, 2]);
 }
 
+#[test]
+fn a_store_refuses_an_old_copy_of_its_journals() {
+    let mut world = World::new(0, Shape { replicas: 3, has_disks: true, is_typed: true, has_store: true, size_divisor: 1 << 6 });
+    world.make_whole();
+    world.roll_back_log(0);
+    world.check();
+}
+
 /// The clock of the log stands still while all replicas are down, and jumps when they have agreed on the time.
 #[test]
 fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage() {
