@@ -122,7 +122,14 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
     ("UdpSocket", &["crates/net/"], "only net opens sockets"),
     (
         "Instant::now",
-        &["crates/net/", "crates/cli/", "crates/campaign/src/main.rs", "crates/logic/src/clock.rs", "crates/prove/examples/"],
+        &[
+            "crates/net/",
+            "crates/cli/",
+            "crates/campaign/src/main.rs",
+            "crates/log/examples/harness/drive.rs",
+            "crates/logic/src/clock.rs",
+            "crates/prove/examples/",
+        ],
         "only drivers read the clock; below them, time is an argument",
     ),
     (

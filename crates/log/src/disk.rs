@@ -125,7 +125,8 @@ impl Disk {
         replica.resume_storage();
         replica.take_failure().map_or(Ok(()), Err)?;
         let stored = replica.applied();
-        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, own.owner(), replica)?;
+        let blame = |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
+        let (mut disk, Loaded { mut past, standing, journaled, .. }) = Disk::load(env, directory, own.owner(), replica).map_err(blame)?;
         if stored > 0 && disk.is_new() {
             return Err(ReplicaError::StateWithoutLog.at(directory));
         }
@@ -136,7 +137,7 @@ impl Disk {
             disk.snapshots.min_bytes = MIN_BYTES_BEFORE_CHECKPOINT;
         }
         replica.resume_from(past, standing);
-        replica.take_failure().map_or(Ok(disk), |failure| Err(failure.at(directory)))
+        replica.take_failure().map_or(Ok(disk), |failure| Err(blame(failure.at(directory))))
     }
 
     fn load(env: &Environment, directory: &Path, owner: Owner, loader: &mut dyn Loader) -> Result<(Disk, Loaded), ReplicaError> {

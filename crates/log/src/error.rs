@@ -4,7 +4,7 @@ use crate::cluster::{ClusterId, Mismatch};
 use crate::machine::Fault;
 use heardof_net::NetError;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The public functions return these as a [`NetError`] with the same message.
 #[derive(Debug, thiserror::Error)]
@@ -50,6 +50,10 @@ pub(crate) enum ReplicaError {
          state, or remove the state, too"
     )]
     StateWithoutLog,
+    #[error(
+        "the state on disk belongs to another cluster than this data directory ({0}); start the replica with the two that belong together"
+    )]
+    ForeignState(Mismatch),
     /// A majority has another state after the same log.
     #[error("the state differs from that of a majority at slot {slot}; start the replica with an empty folder to take theirs")]
     Diverged { slot: u64 },
@@ -80,6 +84,17 @@ pub(crate) enum MachineStep {
 impl ReplicaError {
     pub(crate) fn at(self, path: impl Into<PathBuf>) -> ReplicaError {
         ReplicaError::At(path.into(), self.into())
+    }
+
+    /// For an error in opening `directory` beside a state on disk that has the identity of a cluster.
+    pub(crate) fn blame_state(self, directory: &Path) -> ReplicaError {
+        match self {
+            ReplicaError::At(path, error) => match *error {
+                ReplicaError::OtherCluster(mismatch) => ReplicaError::ForeignState(mismatch).at(directory),
+                error => error.at(path),
+            },
+            error => error,
+        }
     }
 
     /// Whether the data directory holds a history that the cluster does not have, so that no replica may start from it again.

@@ -96,8 +96,8 @@ impl<S: Replicated> std::fmt::Debug for Log<S> {
 }
 
 impl<S: Replicated> Log<S> {
-    /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part, for which it needs a majority of the
-    /// others, and all of them when the log begins. Dropping the result before that stops the replica.
+    /// Starts a replica with the initial state `S::default()`. Completes when the replica takes part: at once if its folder has its
+    /// votes, otherwise with a majority of the others, and with all of them when the log begins. Dropping the result before that stops the replica.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.
@@ -249,7 +249,7 @@ impl<S: Replicated> Log<S> {
         if let Some(tag) = tag {
             // The digest comes after the encoding, which has refused a command that is nested too deeply.
             let length = bytes.len();
-            Tag { digest: digest::digest(command), ..tag }.write(&mut bytes);
+            Tag { digest: digest::command_digest(command), ..tag }.write(&mut bytes);
             bytes.rotate_left(length);
         }
         let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };

@@ -70,7 +70,7 @@ async fn a_request_makes_the_descriptor_readable() {
             }
         }
     };
-    let client = spawn_blocking(move || (0..20).map(|_| add(&log, "a", 1)).last());
+    let client = spawn_blocking(move || [(); 20].map(|()| add(&log, "a", 1)).into_iter().next_back());
     tokio::select! {
         biased;
         answer = tokio::time::timeout(Duration::from_secs(60), client) => assert_eq!(answer.expect("in time").ok(), Some(Some(Ok(20)))),

@@ -48,7 +48,7 @@ pub trait DiskState: Sized + Send + 'static {
     /// If the storage fails.
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError>;
 
-    /// Makes all committed batches survive a power failure. Returns the durable index: that of the last [`Commit`].
+    /// Makes all committed batches survive a power failure. Returns the durable index: that of the last [`Commit`]. No batch is open.
     ///
     /// # Errors
     /// If the storage fails.

@@ -35,7 +35,7 @@ pub enum RestoreError {
     )]
     SeveralMembers(usize),
     /// The data directory has files.
-    #[error("{directory}: expected an empty data directory, found `{file}`")]
+    #[error("{directory}: expected an empty data directory, found the file `{file}`")]
     DirectoryNotEmpty {
         /// The data directory.
         directory: PathBuf,

@@ -15,7 +15,7 @@ fn is_refusal(error: &ReplicaError) -> bool {
     match error {
         ReplicaError::At(_, error) => is_refusal(error),
         ReplicaError::Machine(_, Some(fault)) => matches!(fault.downcast_ref(), Some(StateFault::StorageBehind { .. })),
-        error => matches!(error, ReplicaError::StateWithoutLog | ReplicaError::OtherCluster(_)),
+        error => matches!(error, ReplicaError::StateWithoutLog | ReplicaError::ForeignState(_) | ReplicaError::OtherCluster(_)),
     }
 }
 

@@ -139,10 +139,10 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
         for (position, entry) in entries.iter().enumerate() {
             if replay == Replay::Restoring && position % RESTORE_EVERY == 1 {
                 commit(&mut copy)?;
+                copy.sync()?;
                 // Neither a restart nor a snapshot may have this command.
                 apply(&mut copy, entry)?;
                 let cause = if (position / RESTORE_EVERY).is_multiple_of(2) {
-                    copy.sync()?;
                     let directory = copy.directory.clone();
                     drop(copy);
                     copy = self.open(Some(directory))?;
