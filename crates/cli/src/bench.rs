@@ -30,6 +30,8 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// With signatures, a round waits for those of all instances in flight. Its time-out has so much for each instance and process, up to a limit.
 const SIGNING_TIME: Duration = Duration::from_millis(1);
 const MAX_SIGNING_TIME: Duration = Duration::from_secs(60);
+/// The default of `--in-flight`. With signatures the last is left out: a process would verify for so long that its peers close their connections.
+const DEFAULT_IN_FLIGHT: [u64; 4] = [1, 20, 1000, 10_000];
 
 type RunLoaded<'a> = dyn Fn(&Cluster, Pid, &ServeOptions, Load) -> Result<Measured, Failure> + 'a;
 
@@ -119,7 +121,8 @@ pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure
     let start = now();
     let bar = spinner(args.json);
     let mut rows = vec![];
-    for in_flight in &args.in_flight {
+    let is_shortened = benched.setup.signs && args.in_flight == DEFAULT_IN_FLIGHT;
+    for in_flight in &args.in_flight[..args.in_flight.len() - usize::from(is_shortened)] {
         bar.set_message(format!("{}: {} in flight", benched.name, grouped((*in_flight).into())));
         rows.push(cell(benched, args, *in_flight)?);
     }
@@ -189,6 +192,11 @@ fn process(benched: &Loaded<'_>, args: &args::Bench, me: usize, file: &Path) -> 
 fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
     let Row { processes, problems, .. } = measure(&benched.setup, args, in_flight)?;
     let mut problems: Vec<String> = problems.iter().map(|problem| format!("{in_flight} in flight: {problem}")).collect();
+    if benched.setup.signs && processes.iter().any(|process| process["decided"] == 0) {
+        problems.push(format!(
+            "{in_flight} in flight: no instance was decided in time; verifying so many signatures may overload the processes"
+        ));
+    }
     let differ = |field: &str| processes.windows(2).any(|w| w[0][field] != w[1][field]);
     if differ("decided") || differ("digest") {
         let decided: Vec<String> = processes.iter().map(|p| p["decided"].to_string()).collect();
