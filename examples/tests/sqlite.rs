@@ -125,8 +125,17 @@ impl Cluster {
         std::fs::remove_dir_all(self.data.path().join("0")).expect("it has data");
         let admin = Admin::new(&Access::of("", None).expect("no certificate is needed"), self.clients[1].into());
         admin.remove(&self.peers[0].to_string()).expect("the others agree");
+        // After a snapshot and a restart, their log does not go back to the beginning.
+        for id in 1..3 {
+            let admin = Admin::new(&Access::of("", None).expect("no certificate is needed"), self.clients[id].into());
+            until("it writes a snapshot", || admin.snapshot().ok());
+            self.kill(id);
+            self.restart(id..id + 1);
+        }
         self.is_replaced = true;
-        self.restart(0..1)
+        let time = self.restart(0..1);
+        assert!(!self.data.path().join("3/sqlite/state.0").exists(), "the new replica has installed a snapshot");
+        time
     }
 }
 
@@ -200,7 +209,6 @@ fn kills_and_a_replaced_replica_lose_nothing() {
             (0..3).filter(|id| !victims.contains(id)).for_each(|id| _ = cluster.counter(id, "none"));
             let time = cluster.restart(victims.clone());
             restarts.extend((victims.len() == 1).then_some(time));
-            // The others have restarted by now, so the log in their memory does not go back to the beginning.
             if kill == (kills / 2).max(2) {
                 println!("a replica is replaced in {:.1?}", cluster.replace_first());
             }
@@ -220,7 +228,6 @@ fn kills_and_a_replaced_replica_lose_nothing() {
         assert!(found == (200, document(k)), "document {k} at server {id}");
     }
     (0..3).for_each(|id| cluster.kill(id));
-    assert!(cluster.data.path().join("3/sqlite/state.1").exists(), "the new replica has installed one snapshot");
     restarts.sort();
     let (median, longest, memory) = (restarts[restarts.len() / 2], restarts[restarts.len() - 1], cluster.memory);
     println!("{kills} kills, {answered} operations answered; restart: median {median:.2?}, longest {longest:.2?}; memory: {memory} MB");

@@ -60,6 +60,9 @@ impl<S: StateMachine> Loader for Replica<S> {
     }
 
     fn journal(&mut self, reading: &mut Reading) {
+        if self.has_own_storage() {
+            self.retain_committed(reading.decided_before(self.applied()));
+        }
         self.replay(reading.take_decided(self.applied()));
     }
 

@@ -84,6 +84,11 @@ impl Reading {
         self.known.iter().map(|slots| slots.end).max().unwrap_or(0)
     }
 
+    /// The decisions of the slots before this one, in order.
+    pub(crate) fn decided_before(&self, end: u64) -> impl Iterator<Item = (u64, &Batch)> {
+        self.entries.range(..end).filter(|(slot, entry)| self.is_decided(**slot, entry)).map(|(slot, entry)| (*slot, entry.batch()))
+    }
+
     /// Takes the decisions of consecutive slots from this one on. The earlier slots are applied, and their entries are dropped.
     pub(crate) fn take_decided(&mut self, from: u64) -> BTreeMap<u64, Batch> {
         self.entries = self.entries.split_off(&from);

@@ -4,6 +4,8 @@
 //! The exception is a state that was taken from another replica.
 
 use super::Replica;
+use super::log::Log;
+use crate::batch::Batch;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed, SnapshotWriter, StateMachine};
@@ -62,6 +64,27 @@ impl<S: StateMachine> Replica<S> {
         }
         if let Some(head) = self.machine.own_storage().map(|committed| committed.head.clone()).filter(|head| !head.is_empty()) {
             self.take_state(&head, |_, rest| rest.is_empty());
+        }
+    }
+
+    /// Takes the next decisions of the journals that the storage has applied already. Once they reach its slot without a gap, they become the
+    /// log for replicas that are behind. After a crash of all replicas, one that lacks a few slots would otherwise need the whole state.
+    pub(crate) fn retain_committed<'a>(&mut self, decided: impl Iterator<Item = (u64, &'a Batch)>) {
+        if self.log.len() > 0 {
+            return;
+        }
+        let (end, log) = &mut self.recovery.journaled;
+        for (slot, batch) in decided {
+            if slot > *end {
+                *log = Log::default();
+            }
+            if slot >= *end {
+                log.push(batch.bytes(), None);
+                *end = slot + 1;
+            }
+        }
+        if *end == self.applied {
+            self.log = std::mem::take(log);
         }
     }
 

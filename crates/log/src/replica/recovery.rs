@@ -7,6 +7,7 @@
 //!
 //! A replica without a disk has forgotten its votes. It takes part only in slots that are beyond all in which it may have voted.
 
+use super::log::Log;
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
@@ -109,13 +110,22 @@ pub(super) struct Recovery {
     led_before: u64,
     /// Slots that other replicas have opened, and that this one cannot join from their beginning.
     pub(super) called: Vec<u64>,
+    /// While the journals are read: consecutive decisions that own storage has applied already, and the slot after them.
+    pub(super) journaled: (u64, Log),
 }
 
 impl Default for Recovery {
     /// There was no earlier incarnation.
     fn default() -> Recovery {
         let (incarnations, votes) = (Incarnations::default(), BTreeMap::new());
-        Recovery { participation: Participation::From(0), incarnations, votes, led_before: 0, called: vec![] }
+        Recovery {
+            participation: Participation::From(0),
+            incarnations,
+            votes,
+            led_before: 0,
+            called: vec![],
+            journaled: Default::default(),
+        }
     }
 }
 
@@ -158,6 +168,7 @@ impl<S: StateMachine> Replica<S> {
         self.voting.reserve(0);
         self.recovery.led_before = past.reserved;
         self.recovery.incarnations = past.lives;
+        self.recovery.journaled = Default::default();
         // Votes of a later epoch, too: this replica may have to find out again that there is one.
         self.recovery.votes = past.votes;
         self.replay(past.decided);
