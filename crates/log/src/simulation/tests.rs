@@ -10,13 +10,7 @@ use crate::error::ReplicaError;
 
 #[test]
 fn random_runs_lose_no_acknowledged_write() {
-    let mut coverage = Coverage::new();
-    for seed in 0..72 {
-        let again = format!("to repeat: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
-        let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
-        covered.into_iter().for_each(|(event, count)| *coverage.entry(event).or_default() += count);
-    }
-    for event in [
+    let events = [
         "writes",
         "reads",
         "rounds replayed",
@@ -55,9 +49,19 @@ fn random_runs_lose_no_acknowledged_write() {
         "backups through a handle",
         "backups over a connection",
         "restores among old members",
-    ] {
-        assert!(coverage.get(event) > Some(&0), "no {event}: {coverage:?}");
+    ];
+    let mut coverage = Coverage::new();
+    let missing = |coverage: &Coverage| events.into_iter().find(|event| !coverage.contains_key(event));
+    // Any change of the server changes the runs, so the sample goes on until it has the rare events.
+    for seed in 0..400 {
+        if seed >= 72 && missing(&coverage).is_none() {
+            break;
+        }
+        let again = format!("to repeat: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
+        let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
+        covered.into_iter().filter(|(_, count)| *count > 0).for_each(|(event, count)| *coverage.entry(event).or_default() += count);
     }
+    assert_eq!(missing(&coverage), None, "{coverage:?}");
 }
 
 #[test]
