@@ -189,7 +189,7 @@ pub struct Check {
 #[derive(Arguments, Debug)]
 #[command(
     after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  heardof prove last_voting --only anchored --certificates proofs\n  \
-    heardof prove one_third_rule --infer\n  heardof prove last_voting --param shortcut=false\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
+    heardof prove paxos.rs --write\n  heardof prove last_voting --param shortcut=false\n  heardof prove one_third_rule --only agreement --explain --html proofs.html\n\n\
     A condition is proved for every n, refuted by a counterexample to induction with few processes, or unknown. \
     The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's packages; if it is missing, pip fetches it.\n\n\
     Exit codes: 0 every requirement is proved; 1 a condition is refuted (the counterexample is explained) or vacuous; \
@@ -214,22 +214,31 @@ pub struct Prove {
     /// Shows the hypotheses and the goal of each condition without proving it
     #[arg(long)]
     pub show: bool,
-    /// Infers invariants, prints them as Rust, and proves the specification with them. Written invariants remain goals
-    #[arg(long, conflicts_with_all = ["only", "list", "show", "certificates", "explain", "html"])]
+    /// Infers the invariants that the written ones lack, and proves the specification with both. Without written ones this is the default
+    #[arg(long, conflicts_with_all = ["only", "list", "show"])]
     pub infer: bool,
+    /// Infers nothing, also for an algorithm without invariants
+    #[arg(long, conflicts_with_all = ["infer", "write", "budget"])]
+    pub no_infer: bool,
+    /// As --infer, and adds the inferred functions to the `#[spec]` block in the file
+    #[arg(long, conflicts_with_all = ["only", "list", "show", "all", "parameters", "watch"])]
+    pub write: bool,
+    /// Time for the inference of one algorithm [default: twice --timeout]
+    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    pub budget: Option<Duration>,
     /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with contradictory hypotheses is VACUOUS even
     /// without this option
-    #[arg(long, conflicts_with_all = ["list", "show", "infer"])]
+    #[arg(long, conflicts_with_all = ["list", "show"])]
     pub vacuity: bool,
     /// Which solver: `z3`, `cvc5`, or `both`: z3 searches, and cvc5 confirms every proof
     #[arg(long, value_enum, default_value = "z3", value_name = "z3|cvc5|both", hide_possible_values = true)]
     pub solver: SolverChoice,
     /// Work limit for one condition, as time on an idle machine; a busy machine may take three times as long. It also limits the
-    /// translation to formulas, the explanation of a counterexample, and the search of --infer
+    /// translation to formulas, and the explanation of a counterexample
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     pub timeout: Duration,
     /// Gives every condition its whole timeout, even after another one is refuted. --certificates implies this
-    #[arg(long, conflicts_with_all = ["list", "show", "infer"])]
+    #[arg(long, conflicts_with_all = ["list", "show"])]
     pub keep_going: bool,
     /// The seed of the solver's choices
     #[arg(long, default_value = "0", value_name = "NUMBER")]
@@ -238,7 +247,7 @@ pub struct Prove {
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
     /// A cache of the strategy that proved each condition: the prover tries that strategy first, then updates the file
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show", "infer"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
     pub ways: Option<PathBuf>,
     /// Writes the certificate of every proof into this folder
     #[arg(long, value_name = "FOLDER")]

@@ -2,7 +2,7 @@
 
 use crate::args;
 use crate::check::threads;
-use crate::prove::certificates::{LIMIT, file_names, with_steps};
+use crate::prove::certificates::{LIMIT, file_names, with_inferred, with_steps};
 use crate::prove::cross_check;
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
@@ -45,7 +45,10 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     }
     let named = algorithms(registry, args, &texts)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
-    let algorithms: Vec<Demanded<'_>> = derived::or_original(&fixed, named).into_iter().map(Demanded::of).collect();
+    let entries = derived::or_original(&fixed, named);
+    let extended = entries.iter().map(|entry| with_inferred(entry, &args.folder)).collect::<Result<Vec<_>, _>>()?;
+    let algorithms: Vec<Demanded<'_>> =
+        entries.into_iter().zip(&extended).map(|(own, with)| Demanded::of(with.as_ref().unwrap_or(own))).collect();
     let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
     let rejected = rejected(&texts, &algorithms, &program);
     let mut coverage = vec![];

@@ -1,6 +1,7 @@
 //! `check`: figures as a table, violations as runs that a person can follow.
 
 pub(crate) mod bounds;
+pub(crate) mod for_proof;
 mod requirements;
 mod search;
 pub(crate) mod watchdog;

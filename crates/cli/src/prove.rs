@@ -9,6 +9,7 @@ pub(crate) mod judgement;
 pub mod output;
 mod second;
 mod words;
+mod write;
 
 use crate::args;
 use crate::check::threads;
@@ -25,6 +26,7 @@ use heardof_prove::prove::{self, Proof, Settings, Shortcuts};
 use heardof_prove::requirement::Requirements;
 use heardof_prove::solver::{self, Choice};
 use html::ProofPage;
+use infer::Inferred;
 use judgement::{Attempted, judge};
 use serde_json::{Value, json};
 use std::convert::Infallible;
@@ -36,26 +38,31 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let named = entries(registry, args)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
     let entries = derived::or_original(&fixed, named);
-    if args.infer {
-        return infer::infer(entries, args);
-    }
     if args.list || args.show {
         return list(entries, args);
     }
     let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
-    let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
     let settings = settings(args)?;
+    let inferred = entries.iter().map(|entry| infer::of(registry, entry, args, &settings)).collect::<Result<Vec<_>, Failure>>()?;
+    let extended =
+        entries.into_iter().zip(&inferred).map(|(entry, inferred)| inferred.as_ref().map_or(entry, |inferred| inferred.entry(entry)));
+    let entries: Vec<&Entry> = extended.collect();
+    let lowerings = entries.iter().map(|entry| lowering(entry, args)).collect::<Result<Vec<Lowering>, Failure>>()?;
     let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
         Ok::<_, Infallible>(cross_check::of_entry(registry, entry, lowering, args.timeout))
     };
     let Ok(compared) = heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
     let mut found = Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
     let (mut problems, mut algorithms) = (vec![], vec![]);
-    for ((entry, Lowering { problem, requirements, .. }), compared) in entries.into_iter().zip(lowerings).zip(compared) {
+    for (((entry, Lowering { problem, requirements, .. }), compared), inferred) in
+        entries.into_iter().zip(lowerings).zip(compared).zip(&inferred)
+    {
         match compared {
             Ok(cross_check) => {
-                problems.push(Problem { ways: found.known.of(&entry.name), ..problem });
-                algorithms.push(Checked { entry, requirements, cross_check });
+                let mut ways = found.known.of(&entry.name);
+                ways.extend(inferred.iter().flat_map(Inferred::ways));
+                problems.push(Problem { ways, ..problem });
+                algorithms.push(Checked { entry, requirements, cross_check, inferred: inferred.as_ref() });
             }
             // Wrong formulas get neither verdicts nor certificates.
             Err(disagreement) => {
@@ -144,6 +151,7 @@ struct Checked<'a> {
     entry: &'a Entry,
     requirements: Requirements,
     cross_check: Report,
+    inferred: Option<&'a Inferred>,
 }
 
 /// Prints a disagreement of the cross-check, and returns the algorithm's object for `--json`.
@@ -190,7 +198,7 @@ fn prove_these(
 
 /// What became of one algorithm, whose proofs have been searched for `since` then.
 fn report(
-    Checked { entry, requirements, cross_check }: &Checked<'_>,
+    Checked { entry, requirements, cross_check, inferred }: &Checked<'_>,
     args: &args::Prove,
     problem: &Problem,
     mut proofs: Vec<Proof>,
@@ -208,19 +216,26 @@ fn report(
     }
     if let Some(folder) = &args.certificates {
         certificates::write(entry, folder, problem, &proofs)?;
+        certificates::write_inferred(entry, folder, &inferred.map(Inferred::unwritten).unwrap_or_default())?;
     }
-    let judgement = judge(Attempted { entry, problem, requirements, cross_check, proofs: &proofs }, args, settings)?;
-    let seconds = since.elapsed().as_secs_f64();
+    let mut judgement = judge(Attempted { entry, problem, requirements, cross_check, proofs: &proofs }, args, settings)?;
+    judgement.verdict = inferred.iter().fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
+    let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default()).as_secs_f64();
     if !args.json {
         println!("{}", entry.heading());
-        output::print_conditions(problem, judgement.conditions.iter());
+        inferred.iter().for_each(|inferred| inferred.print_functions());
+        // Inferred functions have many conditions, and the table of requirements has their verdicts.
+        let is_brief = inferred.is_some_and(Inferred::has_functions);
+        output::print_conditions(problem, judgement.conditions.iter().filter(|judged| !is_brief || judged.verdict != Verdict::Holds));
         if args.only.is_none() {
             output::print_requirements(&judgement);
         }
         if judgement.conditions.iter().any(|judged| judged.refuted.is_some()) {
             println!();
         }
-        println!("{} ({seconds:.2} s)\n", output::summary(entry, problem, &judgement));
+        inferred.iter().filter(|_| judgement.verdict != Verdict::Holds).for_each(|inferred| inferred.print_failure(entry));
+        let with = inferred.map(Inferred::summary).unwrap_or_default();
+        println!("{}{with} ({seconds:.2} s)\n", output::summary(entry, problem, &judgement));
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;
@@ -231,6 +246,8 @@ fn report(
         }
     }
     found.verdict = found.verdict.and(judgement.verdict);
-    found.results.push(output::result(entry, problem, &judgement, seconds));
+    let mut result = output::result(entry, problem, &judgement, seconds);
+    inferred.iter().for_each(|inferred| inferred.add_json(&mut result, entry, &judgement));
+    found.results.push(result);
     Ok(())
 }

@@ -268,7 +268,7 @@ fn advice(entry: &Entry, condition: &Condition, about: &str, explanation: &Expla
 fn stronger(explanation: &Explanation) -> String {
     let quoted = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
     match (&explanation.invariants[..], &explanation.unmentioned[..], &explanation.unrelated[..]) {
-        ([], ..) => "No invariant is assumed here: state one that all runs satisfy; `--infer` looks for some".into(),
+        ([], ..) => "No invariant is assumed here: state one that all runs satisfy".into(),
         (_, [], [(a, b), ..]) => format!("No invariant assumed here relates `{a}` and `{b}`: state which values occur together"),
         (invariants, [], []) => {
             format!("The invariants assumed ({}) admit this state: which of its values never occur together?", quoted(invariants))

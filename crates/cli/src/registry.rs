@@ -76,6 +76,13 @@ impl Entry {
         }
     }
 
+    /// The entry with more invariants and lemmas.
+    pub(crate) fn extended(&self, algorithm: Algorithm) -> Entry {
+        let mut entry = self.derive(Interpreted::new(algorithm), vec![]);
+        entry.derived.iter_mut().for_each(|derived| derived.fixed = self.fixed().to_vec());
+        entry
+    }
+
     /// What `check` explores instead if the coordinator is arbitrary.
     pub(crate) fn scheduled(&self) -> Result<Option<Entry>, Failure> {
         let machine = heardof_check::coordinators::scheduled(self.machine.algorithm());

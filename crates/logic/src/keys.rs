@@ -26,8 +26,9 @@ pub(crate) fn is_collection(symbol: &Symbol) -> bool {
 }
 
 /// Where numbers stand. One place represents each class.
+#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Place {
+pub enum Place {
     /// Cardinalities and n.
     Count,
     /// The results of a function, or their elements.
@@ -38,8 +39,9 @@ pub(crate) enum Place {
 }
 
 /// The classes of the numbers in some formulas.
+#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Classes {
+pub struct Classes {
     /// Leads from every place to the one that represents its class.
     parents: BTreeMap<Place, Place>,
     keys: BTreeSet<Place>,
@@ -49,7 +51,7 @@ pub(crate) struct Classes {
 
 impl Classes {
     /// The classes of groups of formulas. A variable that occurs in two groups counts as two variables.
-    pub(crate) fn new<'a>(terms: &Terms, groups: impl IntoIterator<Item = &'a [Term]>) -> Classes {
+    pub fn new<'a>(terms: &Terms, groups: impl IntoIterator<Item = &'a [Term]>) -> Classes {
         let mut classes = Classes::default();
         if let Some(n) = terms.find("n") {
             classes.join([Place::Count, Place::Result(n)]);
@@ -67,14 +69,14 @@ impl Classes {
         classes
     }
     /// The place that represents the class of this one.
-    pub(crate) fn of(&self, mut place: Place) -> Place {
+    pub fn of(&self, mut place: Place) -> Place {
         while let Some(&parent) = self.parents.get(&place) {
             place = parent;
         }
         place
     }
     /// The class of a ground number; none for a numeral, which belongs to all.
-    pub(crate) fn of_term(&self, terms: &Terms, term: Term) -> Option<Place> {
+    pub fn of_term(&self, terms: &Terms, term: Term) -> Option<Place> {
         match terms.node(term) {
             TermNode::App(fun, _) => Some(self.of(Place::Result(*fun))),
             TermNode::Card(_) => Some(self.of(Place::Count)),
@@ -83,7 +85,7 @@ impl Classes {
         }
     }
     /// Whether the numbers in a place are compared with keys.
-    pub(crate) fn is_key(&self, place: Place) -> bool {
+    pub fn is_key(&self, place: Place) -> bool {
         self.keys.contains(&self.of(place))
     }
 

@@ -75,6 +75,8 @@ mod mailbox;
 mod maps;
 mod members;
 mod occurs;
+#[doc(hidden)]
+pub mod open;
 mod operators;
 mod options;
 mod panics;
@@ -148,7 +150,14 @@ pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
 /// The error says why the algorithm has no symbols.
 fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
     let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-    let start = || Assembly::new(World::new(&typed, lattice::lattices(algorithm), words::matter(&typed)));
+    let assembly = with_conditions(&typed, limits)?;
+    let record = assembly.world.record();
+    Ok((assembly.finish(), record))
+}
+
+/// Runs all passes.
+fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
+    let start = || Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)));
     let mut assembly = limit::within(limits, start).map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
@@ -179,6 +188,5 @@ fn assemble(algorithm: &Algorithm, limits: Limits) -> Result<((Problem, Coverage
         assembly.conditions.truncate(completed);
         assembly.gap(Subject::Algorithm, "everything else", &format!("{exceeded} while the algorithm was translated to formulas"));
     }
-    let record = assembly.world.record();
-    Ok((assembly.finish(), record))
+    Ok(assembly)
 }

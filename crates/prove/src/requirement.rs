@@ -6,7 +6,7 @@
 
 use crate::condition::{Condition, Problem};
 use crate::origin::Origin;
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a condition, or the lack of one, is about.
@@ -59,6 +59,8 @@ pub enum Status {
     NotCovered(String),
     /// It is marked `#[sometimes]`. Only a run can show it, and no proof relies on it.
     LeftToCheck,
+    /// It is the termination of a problem, and the specification has no `#[liveness]` predicate under which it could hold.
+    NotClaimed,
 }
 
 impl Status {
@@ -71,12 +73,13 @@ impl Status {
             Status::Unknown(_) => "unknown",
             Status::NotCovered(_) => "not covered",
             Status::LeftToCheck => "left to check",
+            Status::NotClaimed => "not claimed",
         }
     }
     /// Why it is not proved.
     pub fn reason(&self) -> Option<&str> {
         match self {
-            Status::Proved | Status::Assumed | Status::LeftToCheck => None,
+            Status::Proved | Status::Assumed | Status::LeftToCheck | Status::NotClaimed => None,
             Status::Refuted(reason) | Status::Unknown(reason) | Status::NotCovered(reason) => Some(reason),
         }
     }
@@ -86,7 +89,7 @@ impl Status {
     }
     /// Whether the prover has nothing left to do for it.
     pub fn is_settled(&self) -> bool {
-        self.is_established() || *self == Status::LeftToCheck
+        self.is_established() || matches!(self, Status::LeftToCheck | Status::NotClaimed)
     }
 }
 
@@ -104,6 +107,7 @@ pub struct Requirement {
     /// The requirements that its conditions assume, by name.
     premises: BTreeSet<String>,
     is_assumption: bool,
+    is_claim: bool,
 }
 
 impl Requirement {
@@ -126,11 +130,22 @@ impl Requirement {
 }
 
 /// Whether a function states something about the runs of the algorithm. The others restrict which runs there are.
-pub(crate) fn is_claim(kind: &SpecKind) -> bool {
+fn is_claim(kind: &SpecKind) -> bool {
     match kind {
         SpecKind::Property | SpecKind::Lemma { .. } | SpecKind::Invariant(_) | SpecKind::Progress { .. } | SpecKind::Termination => true,
         SpecKind::Initial | SpecKind::Resilience | SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Helper => false,
     }
+}
+
+/// Whether the specification claims this function. It claims the termination that a problem brings only if it says something about liveness.
+pub(crate) fn claims(algorithm: &Algorithm, spec: &SpecText) -> bool {
+    let is_inherited_termination = spec.kind == SpecKind::Termination && spec.problem.is_some();
+    let is_about_liveness = |other: &SpecText| match other.kind {
+        SpecKind::Liveness { .. } | SpecKind::Progress { .. } => true,
+        SpecKind::Termination => other.problem.is_none(),
+        _ => false,
+    };
+    is_claim(&spec.kind) && (!is_inherited_termination || algorithm.specs.iter().any(is_about_liveness))
 }
 
 /// All marked functions of a specification, in its order.
@@ -162,6 +177,7 @@ impl Requirements {
                 gaps: gaps.map(|(_, gap)| gap.clone()).collect(),
                 premises: hypotheses.filter_map(|hypothesis| function(hypothesis.origin())).map(String::from).collect(),
                 is_assumption,
+                is_claim: claims(algorithm, spec),
             }
         });
         let definedness = problem.conditions.iter().filter(|condition| subject(condition) == Subject::Algorithm);
@@ -174,7 +190,7 @@ impl Requirements {
     }
     /// Whether the specification states anything about the algorithm's runs. If it does not, valid conditions are no proof of the algorithm.
     pub fn has_claim(&self) -> bool {
-        self.list.iter().any(|requirement| is_claim(&requirement.kind))
+        self.list.iter().any(|requirement| requirement.is_claim)
     }
 
     /// The verdict on each requirement. `outcome` gives the result of a condition by its name, or none if it was not attempted.
@@ -200,6 +216,8 @@ impl Requirements {
         let first = |wanted: Option<Outcome>| requirement.conditions.iter().find(|name| outcome(name) == wanted);
         if requirement.kind == SpecKind::Helper {
             Status::LeftToCheck
+        } else if requirement.kind == SpecKind::Termination && !requirement.is_claim {
+            Status::NotClaimed
         } else if let Some(name) = first(Some(Outcome::Refuted)) {
             Status::Refuted(name.clone())
         } else if let Some(gap) = requirement.gaps.first() {

@@ -6,7 +6,7 @@ use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::lower::lower_within;
 use heardof_prove::prove::Proof;
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The most seconds for lowering an algorithm, and for the solver's check of one certificate.
@@ -39,6 +39,35 @@ pub fn write(entry: &Entry, folder: &Path, problem: &Problem, proofs: &[Proof]) 
         }
     }
     Ok(())
+}
+
+/// The file with the inferred functions that the certificates of an algorithm assume.
+fn inferred_path(entry: &Entry, folder: &Path) -> PathBuf {
+    folder.join(format!("{}.inferred.rs", entry.name))
+}
+
+/// Stores the source of the inferred functions that are not in the algorithm's own file, or removes that of an earlier proof.
+pub fn write_inferred(entry: &Entry, folder: &Path, source: &str) -> Result<(), Failure> {
+    let path = inferred_path(entry, folder);
+    let written = match source {
+        "" if path.exists() => std::fs::remove_file(&path),
+        "" => Ok(()),
+        _ => std::fs::write(&path, source),
+    };
+    written.map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
+}
+
+/// The entry with the stored inferred functions, if there are some. They are claims, and need certificates like written ones.
+pub fn with_inferred(entry: &Entry, folder: &Path) -> Result<Option<Entry>, Failure> {
+    let path = inferred_path(entry, folder);
+    let failed =
+        |why: String| Failure::usage(format!("{}: {why}; write the certificates again with `prove --certificates`", path.display()));
+    if !path.exists() {
+        return Ok(None);
+    }
+    let source = std::fs::read_to_string(&path).map_err(|e| failed(e.to_string()))?;
+    let algorithm = heardof_infer::source::extended(entry.machine.algorithm(), &source).map_err(|e| failed(e.to_string()))?;
+    Ok(Some(entry.extended(algorithm)))
 }
 
 /// Every condition, followed by its steps.

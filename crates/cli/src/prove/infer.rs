@@ -1,116 +1,189 @@
-//! `prove --infer`: infers invariants from the algorithm, and proves the specification with them.
+//! Inference for `prove`: runs the search, and the checker if the search fails, and reports both.
+//!
+//! The verdict comes from the ordinary proof of the algorithm with the inferred functions added. A run of the checker can only lower it.
 
-use super::judgement::{Attempted, Judgement, judge};
-use super::{output, report_defect, settings};
-use crate::args;
-use crate::check::watchdog::{Limits, default_memory_limit};
-use crate::registry::Entry;
-use crate::show::{json, now, spinner, table};
-use crate::{Failure, Verdict};
-use heardof_infer::candidate::source;
-use heardof_infer::{Inference, Report, Settings};
-use heardof_prove::condition::Problem;
+use super::judgement::Judgement;
+use super::{cross_check, write};
+use crate::check::for_proof::Violations;
+use crate::registry::{Entry, Registry};
+use crate::show::{now, spinner};
+use crate::{Failure, Verdict, args};
+use heardof_check::scope::counted;
+use heardof_core::ir::SpecKind;
+use heardof_infer::source::joined;
+use heardof_infer::{End, Found, Settings};
+use heardof_prove::lower::lower_within;
 use heardof_prove::prove;
+use heardof_prove::requirement::{Requirement, Status};
+use heardof_prove::ways::Ways;
 use serde_json::{Value, json};
+use std::cell::RefCell;
 use std::time::Duration;
 
-/// The most that one condition may take: most of the conditions that are proved at all are proved in a fraction of this.
-const CONDITION: Duration = Duration::from_secs(5);
+/// The work for one condition during the search. Most conditions that are proved at all take a fraction of this.
+const CONDITION: Duration = Duration::from_secs(3);
+/// The time for the checker beside a slow search, and after one that has failed.
+const CHECKS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(15)];
 
-pub fn infer(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
-    let start = now();
-    let (mut verdict, mut results) = (Verdict::Holds, vec![]);
-    if args.solver == args::SolverChoice::Both {
-        return Err(Failure::usage("--infer takes one solver; paste the inferred invariants, then prove them with --solver both"));
-    }
-    let prover = settings(args)?;
-    for entry in entries {
-        let (one, figures) = infer_one(entry, args, &prover)?;
-        verdict = verdict.and(one);
-        results.push(figures);
-    }
-    if args.json {
-        println!("{}", json(verdict, start.elapsed().as_secs_f64(), json!({ "algorithms": results })));
-    }
-    Ok(verdict)
+/// The outcome of the inference for one algorithm.
+pub struct Inferred {
+    found: Found,
+    /// The algorithm with the inferred functions, if there are some.
+    extended: Option<Entry>,
+    violations: Option<Violations>,
+    storage: Storage,
+    pub time: Duration,
 }
 
-fn infer_one(entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Result<(Verdict, Value), Failure> {
-    let start = now();
+/// Where the inferred functions are, or can be put.
+enum Storage {
+    /// In this file.
+    Written(String),
+    Writable,
+    PrintedOnly,
+}
+
+/// Infers invariants if the arguments ask for it, or if the algorithm has none.
+pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Result<Option<Inferred>, Failure> {
+    let (start, algorithm) = (now(), entry.machine.algorithm());
+    let is_default =
+        !args.no_infer && args.only.is_none() && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
+    let file = args.write.then(|| write::file(entry)).transpose()?;
+    if !(args.infer || args.write || is_default) {
+        return Ok(None);
+    }
+    // The proof with inferred functions runs on the interpreter, so compiled code is compared with the formulas here.
+    let lowering = lower_within(algorithm, args.timeout);
+    if !lowering.requirements.has_claim() || entry.is_compiled && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err() {
+        return Ok(None);
+    }
     let prove::Settings { solver, seed, timeout, threads } = prover.clone();
-    let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget: timeout };
-    let bar = spinner(args.json);
-    let progress = |news| bar.set_message(format!("{}: {news}", entry.name));
-    let (algorithm, exploration) = (entry.machine.algorithm(), Limits { time: Some(timeout), memory: default_memory_limit() });
-    let inference = exploration.enforce(|interrupt| heardof_infer::infer_and_prove(algorithm, &settings, timeout, interrupt, &progress));
-    bar.finish_and_clear();
-    let Inference { report, lowering, cross_check, .. } = inference.map_err(|e| Failure::usage(e.to_string()))?;
-    let problem = &lowering.problem;
-    let cross_check = match &cross_check {
-        Ok(compared) => compared,
-        Err(disagreement) => return Ok((Verdict::Undecided, report_defect(entry, problem, disagreement, args))),
+    let budget = args.budget.unwrap_or(timeout.saturating_mul(2));
+    let (bar, violations) = (spinner(args.json), RefCell::new(None));
+    let progress = |news| bar.set_message(format!("{}: inferring invariants: {news}", entry.name));
+    let interpreted = entry.extended(algorithm.clone());
+    let check = |time: Duration| {
+        let mut violations = violations.borrow_mut();
+        *violations = violations.take().or_else(|| Violations::search(&interpreted, time.min(budget), threads, &bar));
+        violations.is_some()
     };
-    let judgement =
-        judge(Attempted { entry, problem, requirements: &lowering.requirements, cross_check, proofs: &report.proofs }, args, prover)?;
-    let seconds = start.elapsed().as_secs_f64();
-    if !args.json {
-        print_search(entry, &report);
-        print_verdicts(entry, problem, &report, &judgement, seconds);
+    let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget };
+    let found = heardof_infer::find(algorithm, &settings, &progress, &|| check(CHECKS[0]));
+    if found.as_ref().is_ok_and(|found| matches!(found.end, End::Lacking(_) | End::OutOfTime(_))) {
+        check(CHECKS[1]);
     }
-    Ok((judgement.verdict, result(entry, problem, &report, &judgement, seconds)))
+    bar.finish_and_clear();
+    let (mut found, violations) = (found.map_err(|e| Failure::usage(e.to_string()))?, violations.into_inner());
+    // The invariants of a wrong algorithm only distract from its run.
+    if violations.is_some() {
+        found.functions.clear();
+    }
+    let mut storage = if write::file(entry).is_ok() && entry.fixed().is_empty() { Storage::Writable } else { Storage::PrintedOnly };
+    if let Some(file) = file.filter(|_| !found.functions.is_empty()) {
+        found.algorithm = write::add(registry, entry, &joined(&found.functions))?;
+        storage = Storage::Written(file.into());
+    }
+    let extended = (!found.functions.is_empty()).then(|| entry.extended(found.algorithm.clone()));
+    Ok(Some(Inferred { found, extended, violations, storage, time: start.elapsed() }))
 }
 
-fn print_search(entry: &Entry, report: &Report) {
-    let written = if report.deleted.is_empty() { "none".into() } else { report.deleted.join(", ") };
-    println!("{}\nwritten invariants, which the search does not assume: {written}\n", entry.heading());
-    let mut rows = vec![["template", "candidates", "says"].map(String::from).to_vec()];
-    rows.extend(report.drawn.iter().map(|d| vec![d.template.to_string(), d.candidates.to_string(), d.says.to_string()]));
-    print!("{}", table(&rows));
-    let left = &report.left;
-    println!("\n{} candidates, each formula before each round", left.drawn);
-    println!("{} of them hold in all {} states reachable with n = 1..{}", left.reachable, left.states, left.explored);
-    println!("{} of these are preserved by every round with n = 1..{}", left.inductive, left.searched);
-    println!("{} are chosen as invariants:\n", report.needed);
-    for invariant in &report.invariants {
-        source(invariant).lines().for_each(|line| println!("    {line}"));
+impl Inferred {
+    /// What is to be proved in place of `original`.
+    pub fn entry<'a>(&'a self, original: &'a Entry) -> &'a Entry {
+        self.extended.as_ref().unwrap_or(original)
     }
-    println!();
-}
-
-fn print_verdicts(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) {
-    output::print_conditions(problem, judgement.conditions.iter().filter(|judged| judged.verdict != Verdict::Holds));
-    output::print_requirements(judgement);
-    println!();
-    if report.properties.iter().any(|property| !property.missing.is_empty()) {
-        let why = if report.hurried { "the time limit was reached" } else { "no other choice of candidates is left" };
-        println!("not all safety properties are proved: {why}");
+    pub fn ways(&self) -> Ways {
+        self.found.ways.clone()
     }
-    println!("{}, with {} inferred invariants ({seconds:.2} s)\n", output::summary(entry, problem, judgement), report.invariants.len());
-}
+    pub fn has_functions(&self) -> bool {
+        self.extended.is_some()
+    }
+    /// The source of the inferred functions, unless they are in the file.
+    pub fn unwritten(&self) -> String {
+        if let Storage::Written(_) = self.storage { String::new() } else { joined(&self.found.functions) }
+    }
+    /// The best verdict that the checker leaves possible.
+    pub fn verdict(&self) -> Verdict {
+        Verdict::of(self.violations.is_none())
+    }
 
-fn result(entry: &Entry, problem: &Problem, report: &Report, judgement: &Judgement<'_>, seconds: f64) -> Value {
-    let left = &report.left;
-    let templates: Vec<Value> =
-        report.drawn.iter().map(|d| json!({ "template": d.template, "candidates": d.candidates, "says": d.says })).collect();
-    let invariants: Vec<Value> = report.invariants.iter().map(|i| json!({ "name": i.name, "source": source(i) })).collect();
-    let is_proved = |name: &str| judgement.requirements.iter().all(|(r, status)| r.name != name || status.is_established());
-    let properties: Vec<Value> = report
-        .properties
-        .iter()
-        .map(|p| json!({ "property": p.name, "verdict": if is_proved(&p.name) { "proved" } else { "unproved" }, "missing": p.missing }))
-        .collect();
-    let search = [
-        ("deleted", json!(report.deleted)),
-        ("templates", json!(templates)),
-        ("candidates", json!(left.drawn)),
-        ("reachable", json!(left.reachable)),
-        ("states", json!(left.states)),
-        ("inductive", json!(left.inductive)),
-        ("needed", json!(report.needed)),
-        ("invariants", json!(invariants)),
-        ("properties", json!(properties)),
-    ];
-    let mut result = output::result(entry, problem, judgement, seconds);
-    search.into_iter().for_each(|(field, value)| result[field] = value);
-    result
+    /// `4 invariants and 1 lemma`
+    fn amount(&self) -> String {
+        let is_lemma = |name: &str| self.found.algorithm.spec(name).is_some_and(|spec| matches!(spec.kind, SpecKind::Lemma { .. }));
+        let lemmas = self.found.functions.iter().filter(|function| is_lemma(&function.name)).count();
+        let invariants = counted(self.found.functions.len() - lemmas, "inferred invariant");
+        if lemmas == 0 { invariants } else { format!("{invariants} and {}", counted(lemmas, "lemma")) }
+    }
+    /// What the last line of the proof ends with.
+    pub fn summary(&self) -> String {
+        if self.has_functions() { format!(", with {}", self.amount()) } else { String::new() }
+    }
+
+    pub fn print_functions(&self) {
+        let place = match &self.storage {
+            Storage::Written(file) => format!(", written to {file}"),
+            Storage::Writable => ", which --write adds to the file".into(),
+            Storage::PrintedOnly => ", for the `#[spec]` block".into(),
+        };
+        if self.has_functions() {
+            print!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions));
+        }
+    }
+
+    /// Says why the inference has not completed the proof.
+    pub fn print_failure(&self, entry: &Entry) {
+        if let Some(violations) = &self.violations {
+            println!("the algorithm is wrong, so no invariant can help; the checker has found a run:");
+            violations.print(entry);
+            return println!();
+        }
+        let list = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
+        let help = "write an invariant that excludes the counterexample to induction, and let --infer complete the proof";
+        match &self.found.end {
+            End::Lacking(names) => println!("no invariants were inferred for {}\nhelp: {help}", list(names)),
+            End::OutOfTime(names) => println!("no invariants were inferred for {} in time\nhelp: raise --budget, or {help}", list(names)),
+            _ => {}
+        }
+        if !self.found.conjectured.is_empty() {
+            let (largest, source) = (self.found.left.searched, joined(&self.found.conjectured));
+            println!(
+                "these invariants suffice in small systems of up to {largest} processes, but are NOT PROVED; a lemma may help:\n\n{source}"
+            );
+        }
+    }
+
+    /// Adds its fields to the object of the algorithm in `--json`.
+    pub fn add_json(&self, result: &mut Value, entry: &Entry, judgement: &Judgement<'_>) {
+        let Found { functions, conjectured, left, end, .. } = &self.found;
+        let function = |function: &heardof_infer::Function| json!({ "name": function.name, "source": function.source });
+        let property = |(requirement, status): &(&Requirement, Status)| {
+            let is_open = |name: &&String| judgement.conditions.iter().any(|judged| judged.proof.name == **name && !judged.is_proved());
+            let open: Vec<&str> = requirement.conditions.iter().filter(is_open).map(String::as_str).collect();
+            let missing = if open.is_empty() { status.reason().into_iter().collect() } else { open };
+            json!({ "property": requirement.name, "verdict": if status.is_established() { "proved" } else { "unproved" }, "missing": missing })
+        };
+        let properties = judgement.requirements.iter().filter(|(requirement, _)| requirement.kind == SpecKind::Property);
+        let end = match end {
+            End::Complete => "complete",
+            End::OutOfTime(_) => "budget",
+            End::Unsupported(_) => "unsupported",
+            _ => "no clauses",
+        };
+        let fields = [
+            ("inference", json!(end)),
+            ("invariants", functions.iter().map(function).collect()),
+            ("conjectured", conjectured.iter().map(function).collect()),
+            ("violations", self.violations.as_ref().map_or(json!([]), |violations| violations.json(entry))),
+            ("properties", properties.map(property).collect()),
+            ("candidates", json!(left.drawn)),
+            ("reachable", json!(left.reachable)),
+            ("states", json!(left.states)),
+            ("inductive", json!(left.inductive)),
+            ("needed", json!(functions.len())),
+            // Scripts may still read these two.
+            ("deleted", json!([])),
+            ("templates", json!([])),
+        ];
+        fields.into_iter().for_each(|(field, value)| result[field] = value);
+    }
 }

@@ -1,4 +1,4 @@
-//! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` and `prove --infer` comes from [`judge`].
+//! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from [`judge`].
 
 use super::second::{self, Opinion};
 use super::words::{means, word};

@@ -46,6 +46,9 @@ pub fn print_requirements(judgement: &Judgement<'_>) {
         rows.push(vec![requirement.name.clone(), requirement.mark().into(), status_text(status)]);
     }
     print!("\n{}", table(&rows));
+    if judgement.requirements.iter().any(|(_, status)| *status == Status::NotClaimed) {
+        println!("note: the specification has no `#[liveness]` predicate, so the verdict is only about safety");
+    }
     let is_goal = |(requirement, _): &(&Requirement, _)| matches!(requirement.kind, SpecKind::Property | SpecKind::Termination);
     if judgement.has_claim && !judgement.requirements.iter().any(is_goal) {
         println!("note: the specification has no property and no termination; the verdict is only about the requirements above");

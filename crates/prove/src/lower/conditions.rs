@@ -31,6 +31,8 @@ pub(super) struct Assembly<'a> {
     pub(super) coverage: Coverage,
     /// The specification functions that were the goal of a condition, apart from those about definedness.
     pub(super) claimed: BTreeSet<usize>,
+    /// The conditions that assume invariants of their first state, each with the round that follows this state.
+    pub(super) boundaries: BTreeMap<String, usize>,
 }
 
 /// A condition's parts as far as they are known.
@@ -41,6 +43,8 @@ pub(super) struct Draft {
     pub(super) missing: Vec<String>,
     /// The round at whose start copy 0 of the state stands.
     pub(super) boundary: usize,
+    /// Whether the invariants due there are assumed.
+    pub(super) has_invariants: bool,
 }
 
 impl Draft {
@@ -68,8 +72,8 @@ impl<'a> Assembly<'a> {
         let algorithm = world.algorithm;
         let zero = world.terms.int(0);
         world.follows_coordinator = Eval::new(&mut world).coordinator_text(zero).is_ok();
-        let (specs, relations, coverage, claimed) = Default::default();
-        Assembly { world, algorithm, specs, relations, conditions: vec![], assumed: vec![], coverage, claimed }
+        let (specs, relations, coverage, claimed, boundaries) = Default::default();
+        Assembly { world, algorithm, specs, relations, conditions: vec![], assumed: vec![], coverage, claimed, boundaries }
     }
 
     pub(super) fn finish(self) -> (Problem, Coverage) {
@@ -190,7 +194,7 @@ impl<'a> Assembly<'a> {
     }
     /// A draft with the invariants before round `k` as well.
     pub(super) fn before(&mut self, k: usize) -> Draft {
-        let mut draft = self.draft(k);
+        let mut draft = Draft { has_invariants: true, ..self.draft(k) };
         let invariants = self.invariants(k);
         self.assume_specs(&mut draft, Origin::Invariant, &invariants, Place::HERE);
         self.assume_signatures(&mut draft, 0);
@@ -269,12 +273,13 @@ impl<'a> Assembly<'a> {
             }
             limit::allocate(condition.hypotheses.iter().map(|h| size_of::<Hypothesis>() + h.label.len()).sum());
             self.coverage.subjects.insert(condition.name.clone(), subject);
+            self.boundaries.extend(draft.has_invariants.then(|| (condition.name.clone(), draft.boundary)));
             self.conditions.push(condition);
         }
     }
 
     /// Assumes what is known by definition of the symbols that a condition mentions, and of those mentioned by that.
-    fn add_facts(&mut self, condition: &mut Condition, boundary: usize) -> Lowered<()> {
+    pub(super) fn add_facts(&mut self, condition: &mut Condition, boundary: usize) -> Lowered<()> {
         let formulas: Vec<Term> = condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]).collect();
         let mut symbols = BTreeSet::new();
         let mut seen = BTreeSet::new();

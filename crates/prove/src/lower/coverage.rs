@@ -1,7 +1,7 @@
 //! Finds what the specification demands and no condition covers.
 
 use super::conditions::Assembly;
-use crate::requirement::{Subject, is_claim};
+use crate::requirement::{Subject, claims};
 use heardof_core::ir::{Boundary, SpecKind};
 
 impl Assembly<'_> {
@@ -29,7 +29,7 @@ impl Assembly<'_> {
             }
             let has_goal = self.claimed.contains(&index);
             let has_gap = self.coverage.gaps.iter().any(|(of, _)| *of == subject);
-            if is_claim(&spec.kind) && !has_goal && !has_gap {
+            if claims(&algorithm.source, &algorithm.source.specs[index]) && !has_goal && !has_gap {
                 self.gap(subject, &spec.name, "no condition has it as its goal");
             }
         }

@@ -17,7 +17,7 @@ use super::conditions::{Assembly, Draft, When, after};
 use super::world::{Lowered, Place};
 use crate::condition::{Condition, ConditionKind};
 use crate::origin::Origin;
-use crate::requirement::Subject;
+use crate::requirement::{Subject, claims};
 use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
 use std::collections::BTreeSet;
 
@@ -66,7 +66,8 @@ impl Assembly<'_> {
                 self.stays(stage);
             }
         }
-        for spec in self.of_kind(|kind| *kind == SpecKind::Termination) {
+        let source = &self.algorithm.source;
+        for spec in self.of_kind(|kind| *kind == SpecKind::Termination).into_iter().filter(|spec| claims(source, &source.specs[*spec])) {
             let name = self.name(spec);
             if last == 0 && consecutive {
                 self.after_consecutive_phases(spec);

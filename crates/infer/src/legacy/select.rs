@@ -4,8 +4,8 @@
 //! for an item that is false in it: the cheapest, and rather one that was chosen before another round already, or never failed to be proved. As long as all items
 //! together are inductive there is one. What turned out not to be needed in the end is taken out again.
 
-use crate::arena::Arena;
-use crate::candidate::{Candidate, Item, cost};
+use crate::legacy::arena::Arena;
+use crate::legacy::candidate::{Candidate, Item, cost};
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeSet;
 

@@ -5,8 +5,8 @@
 //! speakers (the decided; a second option as well; every process, by one of two options).
 
 use super::{Filled, Mark, i, marks, share, some_value};
-use crate::build::{and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var};
-use crate::vocabulary::Vocabulary;
+use crate::legacy::build::{and, at, eq, forall, implies, lambda, method, more_than, op, or, s, some, var};
+use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
 use heardof_core::typed::{OptionOp, SystemOp};
 

@@ -3,7 +3,7 @@
 //! The IR has no references; Rust has. Two names stand for references: what `exists_value` binds, and what a closure on an option binds.
 //! So `s[i].x == v` is written `s[i].x == *v`, the argument of `is` with a `&` unless it is such a name, and `is_none_or` behind `as_ref`.
 
-use crate::build::operation;
+use crate::legacy::build::operation;
 use heardof_check::mutants::with_references;
 use heardof_core::ir::{Expr, ExprNode, Op};
 

@@ -13,8 +13,8 @@
 
 mod locked;
 
-use crate::build::{and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var};
-use crate::vocabulary::Vocabulary;
+use crate::legacy::build::{and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var};
+use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
 use heardof_core::typed::{OptionOp, SystemOp};
 
@@ -116,7 +116,7 @@ fn coordinator() -> Expr {
 
 /// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value `w`.
 fn option(i: Expr, field: &str, test: Expr) -> Expr {
-    method(OptionOp::IsNoneOr, at(i, field), [crate::build::lambda(&[("w", None)], test)])
+    method(OptionOp::IsNoneOr, at(i, field), [crate::legacy::build::lambda(&[("w", None)], test)])
 }
 
 fn nobody(words: &Vocabulary) -> Vec<Filled> {
@@ -125,7 +125,7 @@ fn nobody(words: &Vocabulary) -> Vec<Filled> {
 
 fn stamped(words: &Vocabulary) -> Vec<Filled> {
     let compared = |stamp: &String, name: &str, than: Op| {
-        let body = forall(crate::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
+        let body = forall(crate::legacy::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
         (format!("{stamp}_{name}"), body)
     };
     words.stamps.iter().flat_map(|stamp| [compared(stamp, "past", Op::Lt), compared(stamp, "not_ahead", Op::Le)]).collect()
@@ -238,7 +238,11 @@ pub(crate) fn share(threshold: (u64, u64)) -> String {
 
 /// `s.exists_value(|v: &V| body)`
 pub(crate) fn some_value(words: &Vocabulary, body: Expr) -> Expr {
-    method(SystemOp::ExistsValue, crate::build::s(), [crate::build::lambda(&[("v", Some(&format!("&{}", words.value)))], body)])
+    method(
+        SystemOp::ExistsValue,
+        crate::legacy::build::s(),
+        [crate::legacy::build::lambda(&[("v", Some(&format!("&{}", words.value)))], body)],
+    )
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //! Lowering is done once, with every item as an invariant. What a round must establish for an item (`goal`) and what an item says before
 //! its round (`here`) are then formulas to combine: dropping an item costs nothing.
 
-use crate::candidate::{Item, item_of};
+use crate::legacy::candidate::{Item, item_of};
 use heardof_core::ir::Algorithm;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::finite::evaluate::holds;

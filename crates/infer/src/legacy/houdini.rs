@@ -3,8 +3,8 @@
 //! One question for a round asks about all its items together; its answer is a step that breaks some of them, and these are dropped.
 //! C. Flanagan, K. R. M. Leino: Houdini, an annotation assistant for ESC/Java. FME 2001.
 
-use crate::arena::Arena;
-use crate::candidate::Item;
+use crate::legacy::arena::Arena;
+use crate::legacy::candidate::Item;
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
 use super::*;
-use crate::surface::line;
+use crate::legacy::surface::line;
 
 fn words() -> Vocabulary {
     let own = |names: &[&str]| names.iter().map(ToString::to_string).collect::<Vec<_>>();

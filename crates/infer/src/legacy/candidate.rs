@@ -1,8 +1,8 @@
 //! Candidates at boundaries, and algorithms that have them for invariants.
 
-use crate::build::operation;
-use crate::templates::TEMPLATES;
-use crate::vocabulary::Vocabulary;
+use crate::legacy::build::operation;
+use crate::legacy::templates::TEMPLATES;
+use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::sorts::{self, SortError};
 use heardof_core::ir::{Algorithm, Boundary, Expr, Function, Speaks, SpecKind, SpecText};
 use heardof_core::typed::Effects;
@@ -121,6 +121,6 @@ pub fn source(spec: &SpecText) -> String {
         SpecKind::Invariant(Boundary::Before(rounds)) => format!("#[invariant(before({}))]", rounds.join(", ")),
         _ => String::new(),
     };
-    let body = spec.function.body.as_ref().map_or_else(Clone::clone, |formula| crate::surface::body(formula, 4));
+    let body = spec.function.body.as_ref().map_or_else(Clone::clone, |formula| crate::legacy::surface::body(formula, 4));
     format!("{mark}\npub fn {}(s: &System<Self>) -> bool {{\n{body}\n}}", spec.name)
 }

@@ -1,0 +1,210 @@
+//! Operands: the parts of a state that atoms speak of, as Rust expressions.
+//!
+//! In their text, `@` stands for the process that has the state, `$` for a second process, and `k` for a key.
+//!
+//! Example: the field `votes: Map<usize, Vote<V>>` gives `s[@].votes`, `s[@].votes.contains_key(&k)`, `s[@].votes.get(&k)` and
+//! `s[@].votes.get(&k).map(|e| e.ballot)`, among others.
+
+use super::sorts::Sorts;
+use crate::rust;
+use heardof_core::Sort;
+
+/// Where the body of a quantifier over keys goes.
+pub(crate) const BODY: &str = "BODY";
+/// How deep operands reach into options, structs and collections.
+const MAX_DEPTH: usize = 4;
+
+/// The Rust type of an operand with the sort `T`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Form {
+    /// A place of type `T`, or a value if `T` is `Copy`.
+    Plain,
+    /// The same with `Option<T>`.
+    Optional,
+    /// A value of type `Option<&T>`, where `T` is not `Copy`.
+    Borrowed,
+    /// A condition that is computed from the state.
+    Test,
+}
+
+/// What an operand is a part of.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Root {
+    State,
+    Initial,
+    /// The process itself, or the key.
+    Variable,
+    Global,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Operand {
+    pub text: String,
+    /// For the names of invariants.
+    pub name: String,
+    pub sort: Sort,
+    pub form: Form,
+    pub root: Root,
+    /// For the test that a collection has the key `k`: the quantifier over its keys.
+    pub binder: Option<String>,
+}
+
+impl Operand {
+    pub fn new(text: impl Into<String>, name: impl Into<String>, sort: Sort, root: Root) -> Operand {
+        Operand { text: text.into(), name: name.into(), sort, form: Form::Plain, root, binder: None }
+    }
+    pub fn test(text: impl Into<String>, name: impl Into<String>, root: Root) -> Operand {
+        Operand { form: Form::Test, ..Operand::new(text, name, Sort::Bool, root) }
+    }
+
+    /// The operand of one process, with `other` as the second process.
+    pub fn at(&self, process: &str, other: &str) -> Operand {
+        let fill = |text: &String| text.replace('@', process).replace('$', other);
+        Operand { text: fill(&self.text), binder: self.binder.as_ref().map(fill), ..self.clone() }
+    }
+    pub fn is_optional(&self) -> bool {
+        matches!(self.form, Form::Optional | Form::Borrowed)
+    }
+    /// As a reference.
+    pub fn reference(&self) -> String {
+        self.text.strip_prefix('*').map_or_else(|| format!("&{}", self.text), String::from)
+    }
+    /// As an `Option<&T>`.
+    pub fn borrowed(&self) -> String {
+        match self.form {
+            Form::Plain | Form::Test => format!("Some({})", self.reference()),
+            Form::Optional => format!("{}.as_ref()", self.text),
+            Form::Borrowed => self.text.clone(),
+        }
+    }
+}
+
+/// Which variables an operand may still use as keys.
+#[derive(Clone, Copy)]
+struct Reach {
+    depth: usize,
+    key: bool,
+    other: bool,
+}
+
+/// A place, and all its parts.
+pub(super) fn parts(whole: Operand, sorts: &Sorts) -> Vec<Operand> {
+    let is_of_process = whole.root != Root::Global;
+    Parts { sorts }.of(whole, Reach { depth: MAX_DEPTH, key: is_of_process, other: is_of_process })
+}
+
+struct Parts<'a> {
+    sorts: &'a Sorts,
+}
+
+impl Parts<'_> {
+    fn of(&self, whole: Operand, reach: Reach) -> Vec<Operand> {
+        let Operand { text, name, root, .. } = &whole;
+        let deeper = Reach { depth: reach.depth.saturating_sub(1), ..reach };
+        let field = |member: &str, sort: &Sort| {
+            let part = Operand::new(format!("{text}.{}", rust::member(member)), format!("{name}_{member}"), sort.clone(), *root);
+            self.of(part, deeper)
+        };
+        let contents = whole.sort.as_btree().unwrap_or(&whole.sort);
+        let inner: Vec<Operand> = match contents {
+            Sort::Unit => return vec![],
+            _ if self.sorts.is_generic(&whole.sort) => vec![],
+            Sort::Option(content) => {
+                let option = Operand { sort: (**content).clone(), form: Form::Optional, ..whole.clone() };
+                return std::iter::once(option.clone()).chain(self.inside(&option, deeper).into_iter().skip(1)).collect();
+            }
+            _ if reach.depth == 0 => vec![],
+            _ if let Some(element) = contents.as_sequence() => self.of_sequence(&whole, element, deeper),
+            Sort::Set(key) => self.of_keys(&whole, key, None, deeper),
+            Sort::Map(key, value) => self.of_keys(&whole, key, Some(value), deeper),
+            // The fields of signatures are private.
+            Sort::Struct(_, fields) => {
+                fields.iter().filter(|(f, _)| !f.starts_with("heardof_")).flat_map(|(f, sort)| field(f, sort)).collect()
+            }
+            Sort::Tuple(items) => items.iter().enumerate().flat_map(|(k, sort)| field(&k.to_string(), sort)).collect(),
+            Sort::Enum(ty, variants) => variants.iter().flat_map(|variant| self.of_variant(&whole, ty, variant, deeper)).collect(),
+            _ => vec![],
+        };
+        std::iter::once(whole).chain(inner).collect()
+    }
+
+    /// The content of an option and its parts.
+    fn inside(&self, option: &Operand, reach: Reach) -> Vec<Operand> {
+        let (borrowed, content) = (option.borrowed(), Operand::new("e", option.name.clone(), option.sort.clone(), option.root));
+        let wrap = |part: Operand| {
+            let (is_copy, inner) = (self.sorts.is_copy(&part.sort), &part.text);
+            let (text, form) = match part.form {
+                Form::Test => (format!("{borrowed}.is_some_and(|e| {inner})"), Form::Test),
+                Form::Plain if inner == "e" && is_copy => (format!("{borrowed}.copied()"), Form::Optional),
+                Form::Plain if inner == "e" => (borrowed.clone(), Form::Borrowed),
+                Form::Plain if is_copy => (format!("{borrowed}.map(|e| {inner})"), Form::Optional),
+                Form::Plain => (format!("{borrowed}.map(|e| &{inner})"), Form::Borrowed),
+                Form::Optional if inner == "e" && is_copy => (format!("{borrowed}.and_then(|e| *e)"), Form::Optional),
+                Form::Optional if is_copy => (format!("{borrowed}.and_then(|e| {inner})"), Form::Optional),
+                Form::Borrowed if let Some(choice) = inner.strip_prefix("(if ").and_then(|rest| rest.strip_suffix("})")) => {
+                    (format!("{borrowed}.and_then(|e| if {choice}}})"), Form::Borrowed)
+                }
+                Form::Optional | Form::Borrowed => (format!("{borrowed}.and_then(|e| {})", part.borrowed()), Form::Borrowed),
+            };
+            Operand { text, form, binder: part.binder.as_ref().map(|binder| format!("{borrowed}.is_none_or(|e| {binder})")), ..part }
+        };
+        let is_nested = matches!(option.sort, Sort::Option(_));
+        let whole = is_nested.then(|| wrap(content.clone()));
+        whole.into_iter().chain(self.of(content, reach).into_iter().map(wrap)).collect()
+    }
+
+    /// The parts of an expression of type `Option<&T>`.
+    fn entry(&self, text: String, name: String, sort: &Sort, root: Root, reach: Reach) -> Vec<Operand> {
+        self.inside(&Operand { form: Form::Borrowed, ..Operand::new(text, name, sort.clone(), root) }, reach)
+    }
+
+    fn of_sequence(&self, whole: &Operand, element: &Sort, reach: Reach) -> Vec<Operand> {
+        let Operand { text, name, root, .. } = whole;
+        let mut parts = vec![Operand::new(format!("{text}.len()"), format!("{name}_len"), Sort::Nat, *root)];
+        parts.extend(self.entry(format!("{text}.last()"), format!("last_{name}"), element, *root, reach));
+        if reach.key && self.sorts.key() == Some(&Sort::Nat) {
+            let binder = Some(format!("(0..{text}.len()).all(|k| {BODY})"));
+            parts.push(Operand { binder, ..Operand::test(format!("{text}.get(k).is_some()"), name.clone(), *root) });
+            parts.extend(self.entry(format!("{text}.get(k)"), name.clone(), element, *root, Reach { key: false, ..reach }));
+        }
+        parts
+    }
+
+    fn of_keys(&self, whole: &Operand, key: &Sort, value: Option<&Sort>, reach: Reach) -> Vec<Operand> {
+        let Operand { text, name, root, .. } = whole;
+        let (has, keys) = if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
+        let (argument, binder, reach) = match key {
+            Sort::Pid if reach.other => ("&$", None, Reach { other: false, ..reach }),
+            _ if reach.key && self.sorts.key() == Some(key) => {
+                let (argument, pattern) = if self.sorts.is_copy(key) { ("&k", "&k") } else { ("k", "k") };
+                (argument, Some(format!("{text}.{keys}().all(|{pattern}| {BODY})")), Reach { key: false, ..reach })
+            }
+            _ => return vec![],
+        };
+        let mut parts = vec![Operand { binder, ..Operand::test(format!("{text}.{has}({argument})"), name.clone(), *root) }];
+        parts.extend(value.into_iter().flat_map(|value| self.entry(format!("{text}.get({argument})"), name.clone(), value, *root, reach)));
+        parts
+    }
+
+    fn of_variant(&self, whole: &Operand, ty: &str, (variant, fields): &heardof_core::datum::Variant, reach: Reach) -> Vec<Operand> {
+        let name = heardof_core::describe::snake_case(variant);
+        let pattern = |bound: Option<&str>| match fields.first() {
+            None => format!("{ty}::{variant}"),
+            Some(("0", _)) => {
+                let each: Vec<&str> = fields.iter().map(|(field, _)| if Some(*field) == bound { "e" } else { "_" }).collect();
+                format!("{ty}::{variant}({})", each.join(", "))
+            }
+            Some(_) => {
+                format!("{ty}::{variant} {{ {}.. }}", bound.map(|field| format!("{}: e, ", rust::member(field))).unwrap_or_default())
+            }
+        };
+        let subject = if whole.text == "e" { "e".into() } else { whole.reference() };
+        let mut parts = vec![Operand::test(format!("matches!({subject}, {})", pattern(None)), name.clone(), whole.root)];
+        for (field, sort) in fields {
+            let text = format!("(if let {} = {subject} {{ Some(e) }} else {{ None }})", pattern(Some(field)));
+            let name = if *field == "0" { format!("{}_{name}", whole.name) } else { format!("{name}_{field}") };
+            parts.extend(self.entry(text, name, sort, whole.root, reach));
+        }
+        parts
+    }
+}

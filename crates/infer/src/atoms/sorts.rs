@@ -1,0 +1,90 @@
+//! What Rust can do with the values of each sort in one algorithm: copy them, order them, and use them as keys.
+//!
+//! The typed program has `u64` where the source has a type parameter `V`. So a sort that instantiates a parameter is treated as that
+//! parameter: it is not `Copy`, and has no parts.
+
+use heardof_core::Sort;
+use heardof_core::typed::Typed;
+use std::collections::BTreeMap;
+
+/// A partial order, by its method.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Inclusion {
+    Lattice,
+    Subset,
+    Prefix,
+}
+
+pub(super) struct Sorts {
+    /// With whether the parameter is a lattice.
+    generics: Vec<(Sort, bool)>,
+    ordered: Vec<Sort>,
+    /// The sorts of literals and arithmetic results.
+    numbers: Vec<Sort>,
+    key: Option<Sort>,
+}
+
+impl Sorts {
+    pub fn of(typed: &Typed) -> Sorts {
+        let generics = typed.source.generics.iter().map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice"))).collect();
+        let mut sorts = Sorts { generics, ordered: typed.ordered.clone(), numbers: typed.numbers.iter().cloned().collect(), key: None };
+        let mut uses = BTreeMap::new();
+        sorts.count_keys(&typed.source.state, &mut uses);
+        sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);
+        sorts
+    }
+
+    fn count_keys(&self, sort: &Sort, uses: &mut BTreeMap<Sort, usize>) {
+        let (key, inner): (Option<&Sort>, Vec<&Sort>) = match sort {
+            _ if self.is_generic(sort) => return,
+            _ if let Some(element) = sort.as_sequence() => (Some(&Sort::Nat), vec![element]),
+            Sort::Set(key) => (Some(key), vec![]),
+            Sort::Map(key, value) => (Some(key), vec![value]),
+            Sort::Option(content) => (None, vec![content]),
+            Sort::Tuple(items) => (None, items.iter().collect()),
+            Sort::Struct(_, fields) => (None, fields.iter().map(|(_, sort)| sort).collect()),
+            _ => return,
+        };
+        if let Some(key @ (Sort::Nat | Sort::Word(_) | Sort::Text | Sort::Phase)) = key {
+            *uses.entry(key.clone()).or_default() += 1;
+        }
+        inner.into_iter().for_each(|sort| self.count_keys(sort, uses));
+    }
+
+    /// The sort of the variable `k`: that of the keys of most collections, apart from processes.
+    pub fn key(&self) -> Option<&Sort> {
+        self.key.as_ref()
+    }
+    pub fn is_generic(&self, sort: &Sort) -> bool {
+        self.generics.iter().any(|(generic, _)| generic == sort)
+    }
+    pub fn is_copy(&self, sort: &Sort) -> bool {
+        match sort {
+            _ if self.is_generic(sort) => false,
+            Sort::Bool | Sort::Nat | Sort::Word(_) | Sort::Pid | Sort::Phase => true,
+            Sort::Option(content) => self.is_copy(content),
+            Sort::Tuple(items) => items.iter().all(|item| self.is_copy(item)),
+            _ => false,
+        }
+    }
+    /// Whether the algorithm calculates with it.
+    pub fn is_number(&self, sort: &Sort) -> bool {
+        *sort == Sort::Nat || matches!(sort, Sort::Word(_)) && self.numbers.contains(sort)
+    }
+    pub fn is_ordered(&self, sort: &Sort) -> bool {
+        let is_used =
+            || self.ordered.iter().any(|ordered| ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort));
+        match sort {
+            Sort::Nat | Sort::Phase | Sort::Word(_) => true,
+            Sort::Pid | Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..) => self.inclusion(sort).is_none() && is_used(),
+            _ => false,
+        }
+    }
+    pub fn inclusion(&self, sort: &Sort) -> Option<Inclusion> {
+        match sort.as_btree().unwrap_or(sort) {
+            _ if self.is_generic(sort) => self.generics.contains(&(sort.clone(), true)).then_some(Inclusion::Lattice),
+            Sort::Set(_) => Some(Inclusion::Subset),
+            sequence => sequence.as_sequence().map(|_| Inclusion::Prefix),
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! The thresholds that an algorithm compares its counts with. They are read from the lowered rounds, where helpers are inlined.
+//!
+//! A round counts messages, and an invariant counts processes. If messages can be altered, a count of messages shows fewer processes. If
+//! processes can be Byzantine, it shows that few correct processes fail the test.
+//!
+//! Example: `2 * mailbox.count(..) > ctx.n() + f` with Byzantine faults becomes `s.n() > 2 * s.count(|q| !test) + s.parameters().f`.
+
+use super::relation::Texts;
+use crate::finite::subterms;
+use crate::rust;
+use heardof_core::Sort as Data;
+use heardof_core::ir::Algorithm;
+use heardof_prove::condition::ConditionKind;
+use heardof_prove::lower::open::Open;
+use heardof_prove::term::linear::{difference, linear};
+use heardof_prove::term::{Term, TermNode};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Larger coefficients are the limits of types.
+const MAX_COEFFICIENT: i64 = 1000;
+
+/// Coefficients by the Rust text of their numbers, and a constant.
+type Sum = (BTreeMap<String, i64>, i64);
+
+/// `factor * count + rest > 0`, where `factor` is positive.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Threshold {
+    factor: i64,
+    rest: Sum,
+    /// Whether the count is n minus the number of correct processes that fail the test.
+    is_complement: bool,
+}
+
+impl Threshold {
+    /// That enough processes `q` pass a test.
+    pub fn of_processes(&self, [fails, passes]: &Texts) -> Texts {
+        let mut rest = self.rest.clone();
+        if self.is_complement {
+            *rest.0.entry(N.into()).or_default() += self.factor;
+            return positive((-self.factor, format!("s.count(|q| {fails})")), &rest);
+        }
+        positive((self.factor, format!("s.count(|q| {passes})")), &rest)
+    }
+    /// That a number is large enough.
+    pub fn of_number(&self, number: String) -> Texts {
+        positive((self.factor, number), &self.rest)
+    }
+}
+
+const N: &str = "s.n()";
+
+/// That a sum is positive, without negative coefficients and with `count` on the left.
+fn positive((factor, count): (i64, String), (rest, constant): &Sum) -> Texts {
+    // `a + 1 > b` reads better as `a >= b`.
+    let (constant, operators) = if *constant == 1 { (0, [["<", ">="], [">", "<="]]) } else { (*constant, [["<=", ">"], [">=", "<"]]) };
+    let side = |sign: i64| {
+        let summands = std::iter::once((&count, &factor)).chain(rest).filter(|(_, k)| **k * sign > 0);
+        let mut parts: Vec<String> =
+            summands.map(|(text, k)| if k * sign == 1 { text.clone() } else { format!("{} * {text}", k * sign) }).collect();
+        parts.extend((constant * sign > 0 || parts.is_empty()).then(|| (constant * sign).max(0).to_string()));
+        parts.join(" + ")
+    };
+    let sign = factor.signum();
+    operators[usize::from(sign < 0)].map(|operator| format!("{} {operator} {}", side(sign), side(-sign)))
+}
+
+/// The thresholds of the rounds, and those of the properties and the written invariants.
+pub(super) fn thresholds(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
+    let (mut of_rounds, mut of_specification) = (vec![], vec![]);
+    for goal in &open.goals {
+        let hypotheses = goal.condition.hypotheses.iter();
+        of_rounds.extend(hypotheses.filter(|h| h.origin().round().is_some()).map(|h| h.formula));
+        of_specification
+            .extend(matches!(goal.condition.kind, ConditionKind::Property | ConditionKind::Inductive).then_some(goal.condition.goal));
+    }
+    // A round may occur in no condition, such as one that no invariant follows.
+    for round in &open.rounds {
+        of_rounds.extend(round.through.iter().filter(|formula| !round.around.contains(formula) && is_relation(open, **formula)));
+    }
+    let reader = Reader { algorithm, open, quotients: quotients(open) };
+    let mut found = BTreeSet::new();
+    for (factor, mut rest) in subterms(&open.terms, &of_rounds).into_iter().filter_map(|term| reader.threshold(term)) {
+        let altered = open.symbols.altered.and_then(|altered| reader.sum(linear(&open.terms, altered)));
+        altered.into_iter().for_each(|altered| add(&mut rest, factor, &altered));
+        found.insert(Threshold { factor, rest, is_complement: open.symbols.is_byzantine });
+    }
+    let written = subterms(&open.terms, &of_specification).into_iter().filter_map(|term| reader.threshold(term));
+    found.extend(written.map(|(factor, rest)| Threshold { factor, rest, is_complement: false }));
+    found.into_iter().collect()
+}
+
+/// Whether a hypothesis relates the states before and after a round.
+fn is_relation(open: &Open, formula: Term) -> bool {
+    let symbols = open.terms.occurring(&[formula]);
+    open.symbols.successors.values().any(|next| symbols.contains(next))
+}
+
+/// The quotients q with `d * q <= dividend` among the hypotheses, with d and the dividend.
+fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
+    let hypotheses: Vec<Term> = open.rounds.iter().flat_map(|round| &round.through).copied().collect();
+    let definitions = hypotheses.into_iter().filter(|formula| matches!(open.terms.node(*formula), TermNode::And(_)));
+    let quotient = |bound: Term| match *open.terms.node(bound) {
+        TermNode::Le(multiple, dividend) if let TermNode::Mul(divisor, quotient) = *open.terms.node(multiple) => {
+            let is_auxiliary = matches!(open.terms.node(quotient), TermNode::App(fun, _) if !open.symbols.parameters.contains_key(fun));
+            is_auxiliary.then_some((quotient, (divisor, dividend)))
+        }
+        _ => None,
+    };
+    definitions.flat_map(|definition| open.terms.children(definition)).filter_map(quotient).collect()
+}
+
+fn add(sum: &mut Sum, factor: i64, other: &Sum) {
+    other.0.iter().for_each(|(text, k)| *sum.0.entry(text.clone()).or_default() += factor * k);
+    sum.0.retain(|_, k| *k != 0);
+    sum.1 += factor * other.1;
+}
+
+struct Reader<'a> {
+    algorithm: &'a Algorithm,
+    open: &'a Open,
+    quotients: BTreeMap<Term, (i64, Term)>,
+}
+
+impl Reader<'_> {
+    /// A comparison of one count with n and the parameters, or its negation, as `factor * count + rest > 0`.
+    fn threshold(&self, comparison: Term) -> Option<(i64, Sum)> {
+        let terms = &self.open.terms;
+        let (mut sum, constant, is_strict) = difference(terms, comparison)?;
+        if sum.values().chain([&constant]).any(|k| k.abs() > MAX_COEFFICIENT) {
+            return None;
+        }
+        let mut constant = constant + i64::from(!is_strict);
+        let count = *sum.keys().find(|term| matches!(terms.node(**term), TermNode::Card(_)))?;
+        if sum[&count] < 0 {
+            sum.values_mut().for_each(|k| *k = -*k);
+            constant = 1 - constant;
+        }
+        let mut factor = sum.remove(&count)?;
+        let quotient = self.quotients.iter().find_map(|(quotient, division)| Some((sum.remove(quotient)?, *division)));
+        let mut rest = self.sum((sum, constant))?;
+        if let Some((sign @ (1 | -1), (divisor, dividend))) = quotient {
+            // m > ⌊e / d⌋ means d·m > e, and m + ⌊e / d⌋ > 0 means d·(m − 1) + e + 1 > 0.
+            let mut scaled = (BTreeMap::new(), if sign == 1 { 1 - divisor } else { 0 });
+            add(&mut scaled, divisor, &rest);
+            add(&mut scaled, sign, &self.sum(linear(terms, dividend))?);
+            (factor, rest) = (factor * divisor, scaled);
+        } else if quotient.is_some() {
+            return None;
+        }
+        // "At least one" needs no count.
+        (!rest.0.is_empty() || rest.1 < 0).then_some((factor, rest))
+    }
+
+    /// `None` unless it is a sum of n and parameters.
+    fn sum(&self, (sum, constant): (BTreeMap<Term, i64>, i64)) -> Option<Sum> {
+        let text = |term: Term| {
+            let TermNode::App(fun, _) = self.open.terms.node(term) else { return None };
+            match (&self.algorithm.parameters, self.open.symbols.parameters.get(fun)) {
+                _ if self.open.terms.find("n") == Some(*fun) => Some(N.to_string()),
+                (Data::Struct(_, fields), Some(position)) if fields[*position].1 == Data::Nat => {
+                    Some(format!("s.parameters().{}", rust::member(fields[*position].0)))
+                }
+                _ => None,
+            }
+        };
+        Some((sum.into_iter().map(|(term, k)| Some((text(term)?, k))).collect::<Option<_>>()?, constant))
+    }
+}

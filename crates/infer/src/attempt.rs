@@ -1,0 +1,103 @@
+//! Asks the prover about inferred functions, for every n.
+//!
+//! A condition is proved again only if its goal has changed, or a function that its proof uses. The caller of the inference proves the
+//! final specification once more as a whole, so no verdict rests on this.
+
+use crate::Settings;
+use crate::budget::Budget;
+use crate::naming::Function;
+use crate::source::{extended, joined};
+use heardof_core::ir::Algorithm;
+use heardof_prove::condition::{Condition, Hypothesis};
+use heardof_prove::lower::lower_within;
+use heardof_prove::origin::Origin;
+use heardof_prove::prove::{self, Method, Verdict};
+use heardof_prove::requirement::{Outcome, Status};
+use heardof_prove::solver::SolverError;
+use heardof_prove::ways::Ways;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+/// A condition without a proof.
+#[derive(Clone, Debug)]
+pub(crate) struct Open {
+    pub condition: String,
+    /// The inferred function that is its goal.
+    pub function: Option<String>,
+    /// The number of processes of its counterexample, if it has one.
+    pub refuted: Option<u32>,
+}
+
+pub(crate) struct Prover<'a> {
+    algorithm: &'a Algorithm,
+    settings: &'a Settings,
+    budget: &'a Budget<'a>,
+    /// By the name of a condition and the body of its goal, the bodies of the inferred functions that its proof uses.
+    proved: BTreeMap<(String, String), Vec<String>>,
+    /// What has led to the proofs.
+    pub ways: Ways,
+}
+
+impl<'a> Prover<'a> {
+    pub fn new(algorithm: &'a Algorithm, settings: &'a Settings, budget: &'a Budget<'a>) -> Self {
+        Prover { algorithm, settings, budget, proved: BTreeMap::new(), ways: Ways::new() }
+    }
+
+    /// Tries the conditions of the `functions` and the `wanted` ones, each with the work of `timeout`. Returns those without a proof.
+    pub fn attempt(&mut self, functions: &[&Function], wanted: &BTreeSet<&str>, timeout: Duration) -> Result<Vec<Open>, SolverError> {
+        let lacking =
+            |function: &&Function| Open { condition: function.name.clone(), function: Some(function.name.clone()), refuted: None };
+        let Ok(algorithm) = extended(self.algorithm, &joined(functions.iter().copied())) else {
+            return Ok(functions.iter().map(lacking).collect());
+        };
+        let lowering = lower_within(&algorithm, self.settings.budget);
+        let inferred = |name: &str| functions.iter().copied().find(|function| function.name == name);
+        let owners = lowering.requirements.iter().filter_map(|requirement| Some((requirement, inferred(&requirement.name)?)));
+        let owners: BTreeMap<&str, &Function> =
+            owners.flat_map(|(r, function)| r.conditions.iter().map(move |c| (c.as_str(), function))).collect();
+        let key = |condition: &Condition| {
+            let body = owners.get(condition.name.as_str()).map(|function| function.body.clone());
+            (condition.name.clone(), body.unwrap_or_default())
+        };
+        let used = |hypotheses: &[Hypothesis]| -> Vec<String> {
+            let function =
+                |h: &Hypothesis| if let Origin::Invariant(name) | Origin::Lemma(name) = h.origin() { inferred(name) } else { None };
+            hypotheses.iter().filter_map(function).map(|function| function.body.clone()).collect()
+        };
+        let mut problem = lowering.problem.clone();
+        problem.conditions.retain(|condition| {
+            let assumed = used(&condition.hypotheses);
+            let is_known = self.proved.get(&key(condition)).is_some_and(|used| used.iter().all(|body| assumed.contains(body)));
+            (wanted.contains(condition.name.as_str()) || owners.contains_key(condition.name.as_str())) && !is_known
+        });
+
+        let Settings { solver, seed, threads, .. } = self.settings.clone();
+        let (total, done, progress) = (problem.conditions.len(), AtomicUsize::new(0), self.budget.progress);
+        let report =
+            |proof: &prove::Proof| progress(format!("proving {} of {total}, {}", done.fetch_add(1, Ordering::Relaxed) + 1, proof.name));
+        let proofs = prove::prove(&problem, &prove::Settings { solver, seed, threads, timeout }, &report)?;
+        // A function without a formula has no condition that could fail.
+        let judged = lowering.requirements.judge(&|_| Some(Outcome::Proved));
+        let uncovered = judged.iter().filter(|(_, status)| matches!(status, Status::NotCovered(_)));
+        let mut open: Vec<Open> = uncovered.filter_map(|(requirement, _)| inferred(&requirement.name)).map(|f| lacking(&f)).collect();
+        for (condition, proof) in problem.conditions.iter().zip(proofs) {
+            let refuted = match proof.verdict {
+                Verdict::Proved(method) => {
+                    let hypotheses = if let Method::Ground { assumptions, .. } = &method { assumptions } else { &condition.hypotheses };
+                    self.proved.insert(key(condition), used(hypotheses));
+                    self.ways.extend(proof.way.map(|way| (proof.name, way)));
+                    continue;
+                }
+                Verdict::Refuted(model) => Some(model.n),
+                Verdict::Unknown(_) => None,
+            };
+            open.push(Open {
+                function: owners.get(proof.name.as_str()).map(|function| function.name.clone()),
+                condition: proof.name,
+                refuted,
+            });
+        }
+        Ok(open)
+    }
+}

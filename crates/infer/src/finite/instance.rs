@@ -1,0 +1,219 @@
+//! An algorithm at one size: questions about clauses, and the rows of their counterexamples.
+//!
+//! Processes are interchangeable in the formulas. So if a clause fails at all, it fails for (i, j) = (0, 0) or (0, 1) in some counterexample.
+
+use super::circuit::Wire;
+use super::ground::{Grounder, Unsupported};
+use super::ranges::{Dimensions, Size};
+use super::sat::{Answer, Sat};
+use crate::rows::{Literal, Row};
+use heardof_prove::lower::open::Open;
+use heardof_prove::term::Term;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a question is about. Each stage has a solver of its own.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Stage {
+    /// The initial states.
+    Initial,
+    /// The states before a round.
+    Before(usize),
+    /// A state before a round and one after it, which the round need not connect.
+    Around(usize),
+    /// A round.
+    Through(usize),
+    /// A condition with hypotheses over several rounds, by its position among the goals.
+    Alone(usize),
+}
+
+/// Where atoms are evaluated.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Side {
+    Before,
+    /// After a round within the phase.
+    Within,
+    /// After the last round of the phase.
+    Ending,
+}
+
+impl Side {
+    pub fn after(round: usize, rounds: usize) -> Side {
+        if round + 1 == rounds { Side::Ending } else { Side::Within }
+    }
+}
+
+/// What is to follow.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Question<'q> {
+    Clause(&'q [Literal], Side),
+    /// A goal, from further hypotheses.
+    Formula(&'q [Term], Term),
+}
+
+pub(crate) enum Outcome {
+    /// It follows from the assumed clauses at these positions.
+    Follows(Vec<usize>),
+    /// [`Instance::rows`] describes the counterexample.
+    Fails,
+    /// The question is too hard or too large.
+    Unknown,
+}
+
+/// Values of i, j and k.
+struct Point {
+    processes: [i64; 2],
+    correct: Wire,
+    /// The wire of each atom, by side.
+    atoms: [Vec<Wire>; 3],
+}
+
+pub(crate) struct Instance<'a> {
+    pub size: Size,
+    pub(super) open: &'a Open,
+    pub(super) grounder: Grounder<'a>,
+    points: Vec<Point>,
+    /// By side, how many nodes of the circuit its atoms need.
+    ends: [usize; 3],
+    solvers: BTreeMap<Stage, Sat>,
+    /// The wire that says that a clause holds at all points.
+    clauses: BTreeMap<(Vec<Literal>, Side), Wire>,
+    /// The stage of the last satisfying assignment, and the values of the nodes that were needed so far.
+    model: (Stage, Vec<bool>),
+    /// The work outside of the solvers, in propagations.
+    work: u64,
+}
+
+impl<'a> Instance<'a> {
+    /// Every atom of `open` has a formula.
+    pub fn new(open: &'a Open, dimensions: &'a Dimensions, size: Size) -> Result<Self, Unsupported> {
+        let mut grounder = Grounder::new(open, dimensions, size);
+        let keys: Vec<i64> = open.key.map_or(Ok(0..=0), |key| grounder.range(key))?.collect();
+        let pairs = (0..size.n).flat_map(|i| (0..size.n).map(move |j| [i, j]));
+        let places: Vec<([i64; 2], i64)> = pairs.flat_map(|pair| keys.iter().map(move |key| (pair, *key))).collect();
+        let mut points: Vec<Point> =
+            places.iter().map(|&(processes, _)| Point { processes, correct: Wire::TRUE, atoms: Default::default() }).collect();
+        let mut ends = [0; 3];
+        for side in [Side::Before, Side::Within, Side::Ending] {
+            let is_used = side != Side::Within || open.rounds.len() > 1;
+            for (point, (processes, key)) in points.iter_mut().zip(&places).filter(|_| is_used) {
+                let bindings = open.processes.into_iter().zip(*processes).chain(open.key.map(|variable| (variable, *key)));
+                bindings.for_each(|(variable, value)| grounder.bind(variable, value));
+                point.correct = grounder.truth(open.correct)?;
+                for atom in open.atoms.iter().flatten() {
+                    let formula = if side == Side::Before { atom.before } else { Some(atom.after[side as usize - 1]) };
+                    point.atoms[side as usize].push(formula.map_or(Ok(Wire::FALSE), |formula| grounder.truth(formula))?);
+                }
+            }
+            ends[side as usize] = grounder.circuit.len();
+        }
+        let (solvers, clauses, model) = (BTreeMap::new(), BTreeMap::new(), (Stage::Initial, vec![]));
+        let mut instance = Instance { size, open, grounder, points, ends, solvers, clauses, model, work: 0 };
+        for stage in (0..open.rounds.len()).map(Stage::Through).chain([Stage::Initial]) {
+            instance.hypotheses(stage)?;
+        }
+        Ok(instance)
+    }
+
+    /// The work so far, in propagations.
+    pub fn work(&self) -> u64 {
+        self.work + self.solvers.values().map(Sat::propagations).sum::<u64>()
+    }
+
+    /// Whether the answer to `question` is yes at a stage where the `assumed` clauses hold at `side`.
+    pub fn ask(&mut self, stage: Stage, assumed: &[&[Literal]], side: Side, question: Question<'_>) -> Outcome {
+        let Ok((given, failures)) = self.hypotheses(stage).and_then(|given| self.failures(given, question)) else {
+            return Outcome::Unknown;
+        };
+        let clauses: Vec<Wire> = assumed.iter().map(|clause| self.clause(clause, side)).collect();
+        let (mut needed, mut is_decided) = (BTreeSet::new(), true);
+        for failure in failures {
+            let first = given.len() + failure.len();
+            match self.solve(stage, &[&given[..], &failure, &clauses].concat()) {
+                Answer::Satisfiable => return Outcome::Fails,
+                Answer::Unsatisfiable(core) => needed.extend(core.into_iter().filter_map(|position| position.checked_sub(first))),
+                Answer::GivenUp => is_decided = false,
+            }
+        }
+        if is_decided { Outcome::Follows(needed.into_iter().collect()) } else { Outcome::Unknown }
+    }
+
+    /// Whether `formula` can hold in an initial state.
+    pub fn admits(&mut self, formula: Term) -> bool {
+        let wires = self.hypotheses(Stage::Initial).and_then(|given| Ok([given, vec![self.grounder.truth(formula)?]].concat()));
+        wires.is_ok_and(|wires| matches!(self.solve(Stage::Initial, &wires), Answer::Satisfiable))
+    }
+
+    /// The rows of one side of the last counterexample, without repetitions.
+    pub fn rows(&mut self, side: Side) -> Vec<Row> {
+        self.evaluate(self.ends[side as usize]);
+        let nodes = &self.model.1;
+        let correct = self.points.iter().filter(|point| point.correct.value(nodes));
+        let mut rows: Vec<Row> = correct.map(|point| Row::new(point.atoms[side as usize].iter().map(|atom| atom.value(nodes)))).collect();
+        self.work += (self.points.len() * self.open.atoms.len() / 32) as u64;
+        rows.sort_unstable();
+        rows.dedup();
+        rows
+    }
+
+    /// The values of the first `end` nodes in the last satisfying assignment.
+    pub(super) fn evaluate(&mut self, end: usize) -> &[bool] {
+        let (stage, nodes) = &mut self.model;
+        let solver = &self.solvers[stage];
+        self.work += end.saturating_sub(nodes.len()) as u64 / 8;
+        self.grounder.circuit.evaluate(nodes, end, |node| solver.input(node));
+        nodes
+    }
+
+    pub(super) fn solve(&mut self, stage: Stage, assumptions: &[Wire]) -> Answer {
+        self.model.0 = stage;
+        self.model.1.clear();
+        self.solvers.entry(stage).or_insert_with(Sat::new).solve(&self.grounder.circuit, assumptions)
+    }
+
+    pub(super) fn hypotheses(&mut self, stage: Stage) -> Result<Vec<Wire>, Unsupported> {
+        let open = self.open;
+        let formulas = match stage {
+            Stage::Initial => &open.initial,
+            Stage::Before(round) => &open.rounds[round].before,
+            Stage::Around(round) => &open.rounds[round].around,
+            Stage::Through(round) => &open.rounds[round].through,
+            Stage::Alone(goal) => &open.rounds[open.goals[goal].round].before,
+        };
+        formulas.iter().map(|formula| self.grounder.truth(*formula)).collect()
+    }
+
+    /// The hypotheses of a question, and the ways in which it can fail.
+    fn failures(&mut self, mut given: Vec<Wire>, question: Question<'_>) -> Result<(Vec<Wire>, Vec<Vec<Wire>>), Unsupported> {
+        let failures = match question {
+            Question::Formula(hypotheses, goal) => {
+                for hypothesis in hypotheses {
+                    given.push(self.grounder.truth(*hypothesis)?);
+                }
+                vec![vec![!self.grounder.truth(goal)?]]
+            }
+            Question::Clause(literals, side) => {
+                let representatives = self.points.iter().filter(|point| matches!(point.processes, [0, 0 | 1]));
+                let mut failures: Vec<Vec<Wire>> = representatives.map(|point| point.failure(literals, side).collect()).collect();
+                failures.sort_unstable();
+                failures.dedup();
+                failures
+            }
+        };
+        Ok((given, failures))
+    }
+
+    fn clause(&mut self, literals: &[Literal], side: Side) -> Wire {
+        let (circuit, points) = (&mut self.grounder.circuit, &self.points);
+        *self.clauses.entry((literals.to_vec(), side)).or_insert_with(|| {
+            let each: Vec<Wire> = points.iter().map(|point| !circuit.and(point.failure(literals, side))).collect();
+            circuit.and(each)
+        })
+    }
+}
+
+impl Point {
+    /// The wires that are all true if the clause fails here.
+    fn failure(&self, literals: &[Literal], side: Side) -> impl Iterator<Item = Wire> {
+        literals.iter().map(move |literal| self.atoms[side as usize][literal.atom].with(!literal.positive)).chain([self.correct])
+    }
+}

@@ -1,0 +1,191 @@
+//! The loop between the search and the prover.
+//!
+//! The prover tries the conjectured clauses for every n. A counterexample adds its size to the small systems. A condition that stays
+//! unknown gets lemmas; if these do not help, its clause is banned and the search looks for others. In the end only what is proved remains.
+//!
+//! Example: for lattice agreement one condition is unknown at first, and two lemmas prove it.
+
+use crate::atoms::Span;
+use crate::attempt::{Open, Prover};
+use crate::budget::Budget;
+use crate::conjecture::{Conjecture, Conjecturer};
+use crate::lemmas::lemmas;
+use crate::naming::{self, Function};
+use crate::search::ClauseId;
+use crate::source::{extended, joined};
+use crate::system::System;
+use crate::{End, Found, Left, Settings};
+use heardof_core::ir::Algorithm;
+use heardof_prove::solver::SolverError;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// The most conjectures that the prover tries.
+const MAX_CONJECTURES: usize = 6;
+/// The most sets of lemmas that it tries for one conjecture.
+const MAX_SPLITS: usize = 2;
+/// The best conjecture gets so many times the work for each condition that is left.
+const PATIENCE: u32 = 4;
+
+/// A conjecture and what the prover says of it.
+struct Candidate {
+    conjecture: Conjecture,
+    invariants: Vec<(ClauseId, Function)>,
+    lemmas: Vec<Function>,
+    open: Vec<Open>,
+}
+
+impl Candidate {
+    fn functions(&self) -> Vec<&Function> {
+        self.invariants.iter().map(|(_, function)| function).chain(&self.lemmas).collect()
+    }
+    fn clause(&self, open: &Open) -> Option<ClauseId> {
+        self.invariants.iter().find(|(_, function)| open.function.as_ref() == Some(&function.name)).map(|(clause, _)| *clause)
+    }
+    /// The part of the conjecture that needs no clause with an open condition.
+    fn proved(&self) -> Conjecture {
+        let failed: Vec<ClauseId> = self.open.iter().filter_map(|open| self.clause(open)).collect();
+        let mut proved = self.conjecture.clone();
+        proved.implied.retain(|(_, items)| items.iter().all(|(_, clause)| !failed.contains(clause)));
+        proved
+    }
+    fn score(&self) -> (usize, Reverse<usize>) {
+        (self.proved().implied.len(), Reverse(self.open.len()))
+    }
+}
+
+struct Refiner<'a> {
+    algorithm: &'a Algorithm,
+    system: &'a System,
+    conjecturer: Conjecturer<'a>,
+    prover: Prover<'a>,
+    budget: &'a Budget<'a>,
+    /// The work for one condition.
+    timeout: Duration,
+    /// The bodies of lemmas that did not help.
+    rejected: BTreeSet<String>,
+}
+
+pub(crate) fn refine(algorithm: &Algorithm, settings: &Settings, budget: &Budget<'_>) -> Result<Found, SolverError> {
+    let (functions, ways, conjectured, left) = Default::default();
+    let nothing = Found { functions, algorithm: algorithm.clone(), ways, end: End::Complete, conjectured, left };
+    let system = match System::new(algorithm, Span::State) {
+        Ok(system) => system,
+        Err(reason) => return Ok(Found { end: End::Unsupported(reason), ..nothing }),
+    };
+    let (conjecturer, prover) = (Conjecturer::new(&system, budget), Prover::new(algorithm, settings, budget));
+    let mut refiner =
+        Refiner { algorithm, system: &system, conjecturer, prover, budget, timeout: settings.condition, rejected: BTreeSet::new() };
+    let mut best = refiner.best()?;
+    let all: Vec<(ClauseId, Function)> = best.invariants.clone();
+    // Dropping a clause takes a hypothesis from the others, which are therefore tried again.
+    while best.proved().implied.len() < best.conjecture.implied.len() {
+        best = refiner.candidate(best.proved())?;
+    }
+    let functions: Vec<Function> = best.functions().into_iter().cloned().collect();
+    let algorithm = match extended(algorithm, &joined(&functions)) {
+        Ok(extended) if !functions.is_empty() => extended,
+        _ => algorithm.clone(),
+    };
+    let is_dropped = |(clause, _): &(ClauseId, Function)| best.invariants.iter().all(|(kept, _)| kept != clause);
+    let conjectured = all.into_iter().filter(is_dropped).map(|(_, function)| function).collect();
+    let lacking = refiner.conjecturer.lacking(&best.conjecture).into_iter();
+    let end = match lacking.map(|name| name.unwrap_or_else(|| "definedness".into())).collect::<Vec<_>>() {
+        lacking if lacking.is_empty() => End::Complete,
+        lacking if budget.goes_on(String::new) => End::Lacking(lacking),
+        lacking => End::OutOfTime(lacking),
+    };
+    let search = &refiner.conjecturer.search;
+    let (drawn, largest) = (search.clauses().len(), search.sizes().map(|size| size.n).max().unwrap_or(0));
+    let (states, explored, searched) = (search.sampled_rows() as u64, largest as usize, largest as u32);
+    let left = Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
+    Ok(Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left })
+}
+
+impl Refiner<'_> {
+    /// The conjecture with which the prover gets furthest.
+    fn best(&mut self) -> Result<Candidate, SolverError> {
+        let first = self.conjecturer.conjecture();
+        let mut best = self.candidate(first)?;
+        let mut is_new = self.feed_back(&best);
+        for _ in 1..MAX_CONJECTURES {
+            if !is_new || !self.budget.goes_on(|| "searching other clauses".into()) {
+                break;
+            }
+            let conjecture = self.conjecturer.conjecture();
+            if conjecture.implied.len() < best.proved().implied.len() + usize::from(best.open.iter().any(|open| open.function.is_some())) {
+                break;
+            }
+            let candidate = self.candidate(conjecture)?;
+            is_new = self.feed_back(&candidate);
+            if candidate.score() > best.score() {
+                best = candidate;
+            }
+        }
+        if best.open.iter().any(|open| open.function.is_some() && open.refuted.is_none()) && !self.budget.is_spent() {
+            let timeout = self.timeout.saturating_mul(PATIENCE).min(self.budget.left() / best.open.len() as u32);
+            best.open = self.prover.attempt(&best.functions(), &BTreeSet::new(), timeout)?;
+        }
+        Ok(best)
+    }
+
+    /// Tells the search what the prover could not prove. Returns whether that changes anything.
+    fn feed_back(&mut self, candidate: &Candidate) -> bool {
+        let sizes: BTreeSet<u32> = candidate.open.iter().filter_map(|open| open.refuted).collect();
+        if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
+            return true;
+        }
+        let mut is_new = false;
+        for open in &candidate.open {
+            is_new |= match candidate.clause(open) {
+                Some(clause) => {
+                    self.conjecturer.search.ban(clause);
+                    true
+                }
+                None => self.conjecturer.ban_support(&open.condition),
+            };
+        }
+        is_new
+    }
+
+    /// Lets the prover try a conjecture, with lemmas if they help.
+    fn candidate(&mut self, conjecture: Conjecture) -> Result<Candidate, SolverError> {
+        let clauses = conjecture.clauses();
+        let literals: Vec<_> = clauses.iter().map(|(clause, rounds)| (self.conjecturer.literals(*clause), rounds.clone())).collect();
+        let functions = naming::functions(self.algorithm, &self.system.atoms, Span::State, &literals);
+        let mut candidate =
+            Candidate { conjecture, invariants: clauses.into_keys().zip(functions).collect(), lemmas: vec![], open: vec![] };
+        if !candidate.invariants.is_empty() {
+            candidate.open = self.prover.attempt(&candidate.functions(), &candidate.conjecture.conditions(), self.timeout)?;
+        }
+        for _ in 0..MAX_SPLITS {
+            if candidate.open.is_empty() || candidate.open.iter().any(|open| open.refuted.is_some()) || !self.split(&mut candidate)? {
+                break;
+            }
+        }
+        Ok(candidate)
+    }
+
+    /// Adds lemmas for the open conditions, if they are proved and leave fewer open. Returns whether there were lemmas to try.
+    fn split(&mut self, candidate: &mut Candidate) -> Result<bool, SolverError> {
+        let Ok(algorithm) = extended(self.algorithm, &joined(candidate.functions())) else { return Ok(false) };
+        let names: Vec<&str> = candidate.open.iter().map(|open| open.condition.as_str()).collect();
+        let new = lemmas(&algorithm, &names, &self.rejected, self.budget);
+        if new.is_empty() {
+            return Ok(false);
+        }
+        let functions: Vec<&Function> = candidate.functions().into_iter().chain(&new).collect();
+        let open = self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
+        let is_open = |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
+        if candidate.lemmas.iter().chain(&new).any(|lemma| is_open(&lemma)) {
+            self.rejected.extend(new.iter().filter(is_open).map(|lemma| lemma.body.clone()));
+        } else if open.len() < candidate.open.len() {
+            candidate.lemmas.extend(new);
+            candidate.open = open;
+        } else {
+            self.rejected.extend(new.into_iter().map(|lemma| lemma.body));
+        }
+        Ok(true)
+    }
+}

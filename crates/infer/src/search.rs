@@ -1,0 +1,382 @@
+//! The search for clauses that prove a goal in all small systems.
+//!
+//! A goal is a condition, or that a clause holds initially or after a round. For each counterexample to a goal, the search looks for a
+//! clause that excludes its first state and allows all rows that are known to be needed. That clause becomes a goal in turn. If there is
+//! none, every inductive set of clauses allows that state, and so its successors: their rows become needed, which refutes the goal.
+//!
+//! Example: for One-Third Rule, two different decisions give `decision(i) = decision(j)`. A round that breaks this clause starts in a
+//! state in which few processes hold a decided value, which gives the clause that two thirds hold it.
+
+mod minimal;
+
+use crate::atoms::{Kind, Tier};
+use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
+use crate::rows::{Allowed, Grammar, Literal, Row};
+use crate::system::System;
+use heardof_prove::condition::ConditionKind;
+use heardof_prove::term::Term;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The work for the random runs of one size, in propagations.
+const SAMPLING_WORK: u64 = 3_000_000;
+/// Sampling ends early after so many runs in a row without a new row.
+const FRUITLESS_RUNS: usize = 25;
+/// The phases of a random run, or the rounds if a phase has only one.
+const SAMPLED_PHASES: usize = 5;
+/// No clause costs so much.
+const MAX_COST: u32 = 110;
+
+/// The position of a clause among all that were tried.
+pub(crate) type ClauseId = usize;
+/// A clause before a round.
+pub(crate) type Item = (usize, ClauseId);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Goal {
+    /// By its position in [`Open::goals`](heardof_prove::lower::open::Open::goals).
+    Condition(usize),
+    Initial(ClauseId),
+    /// The clause holds after this round.
+    After(usize, ClauseId),
+}
+
+/// Which clauses the search may use.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Level {
+    pub tier: Tier,
+    pub has_counts: bool,
+}
+
+impl Level {
+    /// In the order in which they are tried. A proof without counts is the easiest to read and to complete.
+    pub const ALL: [Level; 5] = [
+        Level { tier: Tier::Core, has_counts: false },
+        Level { tier: Tier::Core, has_counts: true },
+        Level { tier: Tier::Inputs, has_counts: false },
+        Level { tier: Tier::Inputs, has_counts: true },
+        Level { tier: Tier::Extended, has_counts: true },
+    ];
+}
+
+/// Why a condition has no proof.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Failure {
+    /// No inductive set of clauses of this level implies it.
+    NoClauses,
+    /// The work for it is used up.
+    OutOfWork,
+}
+
+enum Settled {
+    /// With the clauses that it needs.
+    Holds(BTreeSet<ClauseId>),
+    Fails,
+}
+
+pub(crate) struct Search<'a> {
+    system: &'a System,
+    instances: Vec<Instance<'a>>,
+    walker: Walker,
+    /// By round, the rows of reachable states.
+    sampled: Vec<Allowed>,
+    is_sampled: bool,
+    /// By round, these and the rows that the current grammar cannot exclude.
+    allowed: Vec<Allowed>,
+    level: Level,
+    banned: Vec<Vec<Literal>>,
+    /// All clauses of the level, and those without counts.
+    grammars: [Grammar; 2],
+    clauses: Vec<Vec<Literal>>,
+    /// How many allowed rows each item is known to allow; `None` if one violates it.
+    checked: BTreeMap<Item, Option<usize>>,
+    /// For each goal and instance, the clauses from which the goal follows there.
+    supports: BTreeMap<(Goal, usize), Vec<ClauseId>>,
+    /// The conditions about one state that follow only from counts.
+    counting: BTreeSet<usize>,
+    /// The items in the proofs of the conditions so far.
+    established: BTreeSet<Item>,
+    /// How often a support was computed or lost.
+    revisions: u64,
+    /// The work outside of the instances.
+    work: u64,
+}
+
+impl<'a> Search<'a> {
+    pub fn new(system: &'a System) -> Search<'a> {
+        let allowed = vec![Allowed::default(); system.open.rounds.len()];
+        let grammar = system.grammar(Tier::Core, &[], |_| true);
+        let (banned, clauses, checked, supports, counting, established) = Default::default();
+        let (instances, walker, level, sampled) = (system.instances(), Walker::new(), Level::ALL[0], allowed.clone());
+        let grammars = [grammar.clone(), grammar];
+        let mut search = Search {
+            system,
+            instances,
+            walker,
+            sampled,
+            allowed,
+            level,
+            banned,
+            grammars,
+            clauses,
+            checked,
+            supports,
+            counting,
+            established,
+            is_sampled: false,
+            revisions: 0,
+            work: 0,
+        };
+        search.use_level(level);
+        search
+    }
+
+    /// Takes random runs of each small system, which is put off until the first clause is needed.
+    fn sample(&mut self, go_on: &dyn Fn(&Self) -> bool) {
+        for instance in 0..self.instances.len() {
+            let (limit, mut fruitless) = (self.work() + SAMPLING_WORK, 0);
+            while fruitless < FRUITLESS_RUNS && self.work() < limit && go_on(self) && self.walker.start(&mut self.instances[instance]) {
+                let rounds = SAMPLED_PHASES * self.allowed.len();
+                fruitless = if self.allow_run(instance, None, rounds) > 0 { 0 } else { fruitless + 1 };
+            }
+        }
+        self.sampled = self.allowed.clone();
+    }
+
+    /// The work so far, in propagations of the solver.
+    pub fn work(&self) -> u64 {
+        self.work + self.instances.iter().map(Instance::work).sum::<u64>()
+    }
+    pub fn revisions(&self) -> u64 {
+        self.revisions
+    }
+    pub fn sizes(&self) -> impl Iterator<Item = Size> {
+        self.instances.iter().map(|instance| instance.size)
+    }
+    pub fn clauses(&self) -> &[Vec<Literal>] {
+        &self.clauses
+    }
+    pub fn sampled_rows(&self) -> usize {
+        self.sampled.iter().map(|allowed| allowed.rows().len()).sum()
+    }
+
+    /// Adds a size to the small systems. Returns whether it is new, and not too large.
+    pub fn add_size(&mut self, size: Size) -> bool {
+        let instance = self.sizes().all(|known| known != size).then(|| self.system.instance(size)).flatten();
+        let is_added = instance.is_some();
+        self.instances.extend(instance);
+        self.established.clear();
+        is_added
+    }
+    /// Excludes a clause, and all that contain it.
+    pub fn ban(&mut self, clause: ClauseId) {
+        self.banned.push(self.clauses[clause].clone());
+        self.established.clear();
+        self.use_level(self.level);
+    }
+    /// Forgets the rows that only the previous grammar could not exclude.
+    fn use_level(&mut self, level: Level) {
+        self.level = level;
+        let grammar = |has_counts: bool| self.system.grammar(level.tier, &self.banned, |atom| has_counts || atom.kind != Kind::Count);
+        self.grammars = [grammar(level.has_counts), grammar(false)];
+        self.allowed.clone_from(&self.sampled);
+        self.checked.clear();
+    }
+
+    /// Finds clauses of a level that are inductive and imply a condition, in all small systems.
+    pub fn prove(&mut self, condition: usize, level: Level, go_on: &dyn Fn(&Self) -> bool) -> Result<(), Failure> {
+        // Without a small system every goal would hold.
+        if self.instances.is_empty() {
+            return Err(Failure::NoClauses);
+        }
+        if level != self.level {
+            self.use_level(level);
+        }
+        let mut items = BTreeSet::new();
+        // Small systems refute most clauses, and cheaply.
+        for sizes in 1..=self.instances.len() {
+            items = loop {
+                if let Some(items) = self.close(condition, sizes, go_on)? {
+                    break items;
+                }
+            };
+        }
+        self.established.extend(items);
+        Ok(())
+    }
+
+    /// The items that a condition needs in the first `sizes` instances, directly or not. `None` if one of them was refuted on the way.
+    fn close(&mut self, condition: usize, sizes: usize, go_on: &dyn Fn(&Self) -> bool) -> Result<Option<BTreeSet<Item>>, Failure> {
+        let (mut goals, mut items, mut next) = (vec![Goal::Condition(condition)], BTreeSet::new(), 0);
+        while let Some(&goal) = goals.get(next) {
+            next += 1;
+            match self.settle(goal, sizes, &items, go_on)? {
+                Settled::Holds(support) => {
+                    let round = self.round(goal);
+                    goals.extend(
+                        support.into_iter().filter(|clause| items.insert((round, *clause))).flat_map(|clause| self.goals((round, clause))),
+                    );
+                }
+                Settled::Fails if next == 1 => return Err(Failure::NoClauses),
+                Settled::Fails => return Ok(None),
+            }
+        }
+        Ok(Some(items))
+    }
+
+    /// What an item needs.
+    fn goals(&self, (round, clause): Item) -> impl Iterator<Item = Goal> + use<> {
+        let previous = round.checked_sub(1).unwrap_or(self.allowed.len() - 1);
+        (round == 0).then_some(Goal::Initial(clause)).into_iter().chain([Goal::After(previous, clause)])
+    }
+    /// The round before which a goal assumes its support.
+    fn round(&self, goal: Goal) -> usize {
+        match goal {
+            Goal::Condition(condition) => self.system.open.goals[condition].round,
+            Goal::Initial(_) => 0,
+            Goal::After(round, _) => round,
+        }
+    }
+    fn counts(&self, clause: ClauseId) -> bool {
+        self.clauses[clause].iter().any(|literal| self.system.atoms[literal.atom].kind == Kind::Count)
+    }
+    fn cost(&self, clause: ClauseId) -> u32 {
+        let cost = |literal: &Literal| self.system.atoms[literal.atom].costs[usize::from(literal.positive)].map_or(0, |(cost, _)| cost);
+        self.clauses[clause].iter().map(cost).sum()
+    }
+
+    /// Whether no allowed row violates an item, and it is not banned.
+    fn is_alive(&mut self, item @ (round, clause): Item) -> bool {
+        let (rows, literals) = (self.allowed[round].rows(), &self.clauses[clause]);
+        let checked = self.checked.entry(item).or_insert_with(|| (!self.grammars[0].is_banned(literals)).then_some(0));
+        *checked = checked.filter(|from| !rows[*from..].iter().any(|row| row.violates(literals))).map(|_| rows.len());
+        checked.is_some()
+    }
+
+    /// Finds the clauses from which a goal follows in the first `sizes` instances. Those among the `needed` items are preferred.
+    fn settle(&mut self, goal: Goal, sizes: usize, needed: &BTreeSet<Item>, go_on: &dyn Fn(&Self) -> bool) -> Result<Settled, Failure> {
+        let (round, mut support) = (self.round(goal), BTreeSet::new());
+        for instance in 0..sizes {
+            let known = self.supports.remove(&(goal, instance));
+            let alive: Vec<ClauseId> = known.iter().flatten().copied().filter(|clause| self.is_alive((round, *clause))).collect();
+            let core = if known.is_some_and(|known| known == alive) {
+                alive
+            } else {
+                self.revisions += 1;
+                let mut assumed: Vec<ClauseId> =
+                    support.iter().copied().chain(alive.into_iter().filter(|clause| !support.contains(clause))).collect();
+                let core = loop {
+                    if !go_on(self) {
+                        return Err(Failure::OutOfWork);
+                    }
+                    match self.ask(goal, instance, &assumed) {
+                        Outcome::Follows(core) => break core.into_iter().map(|position| assumed[position]).collect(),
+                        // The prover has the last word.
+                        Outcome::Unknown => break assumed,
+                        Outcome::Fails if !std::mem::replace(&mut self.is_sampled, true) => self.sample(go_on),
+                        Outcome::Fails if let Some(clause) = self.exclude(goal, instance, needed) => assumed.push(clause),
+                        Outcome::Fails => return Ok(self.refute(goal, instance)),
+                    }
+                };
+                self.shrink(goal, instance, core, &support)
+            };
+            support.extend(&core);
+            self.supports.insert((goal, instance), core);
+        }
+        Ok(Settled::Holds(support))
+    }
+
+    fn ask(&mut self, goal: Goal, instance: usize, assumed: &[ClauseId]) -> Outcome {
+        let assumed: Vec<&[Literal]> = assumed.iter().map(|clause| &self.clauses[*clause][..]).collect();
+        let hypotheses: Vec<Term>;
+        let (stage, question) = match goal {
+            Goal::Condition(number) => {
+                let condition = &self.system.open.goals[number].condition;
+                hypotheses = condition.hypotheses.iter().map(|hypothesis| hypothesis.formula).collect();
+                (self.stage(number), Question::Formula(&hypotheses, condition.goal))
+            }
+            Goal::Initial(clause) => (Stage::Initial, Question::Clause(&self.clauses[clause], Side::Before)),
+            Goal::After(round, clause) => {
+                (Stage::Through(round), Question::Clause(&self.clauses[clause], Side::after(round, self.allowed.len())))
+            }
+        };
+        self.instances[instance].ask(stage, &assumed, Side::Before, question)
+    }
+    fn stage(&self, number: usize) -> Stage {
+        let goal = &self.system.open.goals[number];
+        match goal.condition.kind {
+            ConditionKind::Liveness => Stage::Alone(number),
+            _ if goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some()) => Stage::Through(goal.round),
+            _ => Stage::Before(goal.round),
+        }
+    }
+
+    /// A clause that excludes the first state of the last counterexample.
+    fn exclude(&mut self, goal: Goal, instance: usize, needed: &BTreeSet<Item>) -> Option<ClauseId> {
+        let rows = self.instances[instance].rows(Side::Before);
+        match goal {
+            Goal::Initial(_) => None,
+            // From counts, a property of one state may follow only by induction over n, which the prover cannot do. So it should follow
+            // without them, and only the rounds that change it need a counting argument.
+            Goal::Condition(number) if matches!(self.stage(number), Stage::Before(_)) && !self.counting.contains(&number) => {
+                self.cheapest(goal, &rows, needed, false).or_else(|| {
+                    self.counting.insert(number);
+                    self.cheapest(goal, &rows, needed, true)
+                })
+            }
+            _ => self.cheapest(goal, &rows, needed, true),
+        }
+    }
+
+    /// The cheapest clause that one of the rows violates. A clause is cheaper the more it is in use already.
+    fn cheapest(&mut self, goal: Goal, rows: &[Row], needed: &BTreeSet<Item>, may_count: bool) -> Option<ClauseId> {
+        let (round, rounds) = (self.round(goal), self.allowed.len());
+        let mut best = None;
+        for clause in 0..self.clauses.len() {
+            let is_used = |round| needed.contains(&(round, clause)) || self.established.contains(&(round, clause));
+            let cost = match self.grammars[usize::from(!may_count)].cost(&self.clauses[clause]) {
+                _ if !may_count && self.counts(clause) || !rows.iter().any(|row| row.violates(&self.clauses[clause])) => continue,
+                _ if goal == Goal::After(round, clause) => 0,
+                _ if is_used(round) => self.cost(clause) / 4,
+                Some(cost) if (0..rounds).any(is_used) => cost / 2,
+                Some(cost) => cost,
+                None => continue,
+            };
+            if best.is_none_or(|(least, _)| cost < least) && self.is_alive((round, clause)) {
+                best = Some((cost, clause));
+            }
+        }
+        self.work += (self.clauses.len() * rows.len() / 8) as u64;
+        let bound = best.map_or(MAX_COST, |(cost, _)| cost);
+        let Some(new) = self.grammars[usize::from(!may_count)].separate(rows, &self.allowed[round], bound, &mut self.work) else {
+            return best.map(|(_, clause)| clause);
+        };
+        self.clauses.push(new);
+        Some(self.clauses.len() - 1)
+    }
+
+    /// Allows the state in which the last counterexample violates a clause.
+    fn refute(&mut self, goal: Goal, instance: usize) -> Settled {
+        let rounds = self.allowed.len();
+        match goal {
+            Goal::Condition(_) => {}
+            Goal::Initial(_) => _ = self.allow_run(instance, None, rounds),
+            Goal::After(round, _) => _ = self.allow_run(instance, Some(round), rounds),
+        }
+        Settled::Fails
+    }
+
+    /// Allows the state of the last assignment, which is an initial one or follows `previous`, and those of a random run from it.
+    /// Returns how many rows are new.
+    fn allow_run(&mut self, instance: usize, mut previous: Option<usize>, steps: usize) -> usize {
+        let (instance, rounds, mut new) = (&mut self.instances[instance], self.allowed.len(), 0);
+        for step in 0..=steps {
+            let (round, side) = previous.map_or((0, Side::Before), |round| ((round + 1) % rounds, Side::after(round, rounds)));
+            new += self.allowed[round].extend(instance.rows(side));
+            if step == steps || !self.walker.step(instance, round, previous.is_none()) {
+                break;
+            }
+            previous = Some(round);
+        }
+        new
+    }
+}
