@@ -271,8 +271,7 @@ impl Generator {
         if a.form == Form::Plain && !mentions(&a.text, "j") && !mentions(&a.text, "k") {
             let other = Operand { text: rust::rename(&a.text, "q", "r"), ..a.clone() };
             let texts = call(format!("s.forall_pairs(|q, r| {})", equal(a, &other, &self.sorts)[1]));
-            let cost = if a.root == Root::Initial { 11 } else { 14 };
-            self.add(Kind::Test, texts, [format!("{name}_not_unanimous"), format!("{name}_unanimous")], &[a], [core(cost), None]);
+            self.add(Kind::Test, texts, [format!("{name}_not_unanimous"), format!("{name}_unanimous")], &[a], [core(12), None]);
         }
     }
 
@@ -304,8 +303,9 @@ impl Generator {
             return;
         }
         let (origin, cost) = match a.root {
-            // Where messages can be altered, it takes a counting argument to trace a value to an input.
-            Root::Initial => ("inputs", if self.is_benign { core(12) } else { extended(16) }),
+            // Where messages can be altered, it takes a counting argument to trace a value to an input. Of two truth values,
+            // unanimity says the same.
+            Root::Initial => ("inputs", if self.is_benign && a.sort != Sort::Bool { core(12) } else { extended(16) }),
             _ => (&a.name[..], extended(18)),
         };
         let mut origins: Vec<(&str, Texts)> = vec![("from", tests.swap_remove(0).0)];
