@@ -109,6 +109,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         "TcpListener",
         &[
             "crates/net/",
+            "crates/cli/src/explore/server.rs",
             "examples/inventory/",
             "examples/kv/",
             "examples/sqlite/",
@@ -125,6 +126,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         &[
             "crates/net/",
             "crates/cli/",
+            "algorithms/catalogue/examples/",
             "crates/campaign/src/main.rs",
             "crates/log/examples/harness/drive.rs",
             "crates/logic/src/clock.rs",
@@ -136,6 +138,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         "Command::new(",
         &[
             "crates/cli/",
+            "algorithms/catalogue/examples/",
             "crates/logic/src/solver/",
             "crates/certify/src/script.rs",
             "crates/campaign/src/compiled/rustc.rs",

@@ -143,21 +143,12 @@ pub fn explore(
     inputs: &[Datum],
     reach: Reach<'_>,
 ) -> Result<Option<Explored>, Halt> {
-    let n = stepper.set.n;
     let mut explored = Explored::new(inputs, stepper.width());
-    let mut row = vec![0; stepper.width()];
-    for (p, input) in Pid::all(n).zip(inputs) {
-        let local = stepper.init(p, input).map_err(|why| Halt::Function("init", why))?;
-        explored.firsts.push(local);
-        row[p.index()] = stepper.proc(local, local);
-    }
-    if stepper.set.facts.uses_kernel {
-        row[n + 1] = (1 << n) - 1;
-    }
+    let (mut row, firsts) = stepper.start(inputs).map_err(|why| Halt::Function("init", why))?;
+    explored.firsts.clone_from(&firsts);
     stepper.canonical(&mut row).map_err(|why| Halt::Function("coordinator", why))?;
-    let firsts = explored.firsts.clone();
     judge.begin(stepper.set.facts, &firsts, stepper.set.fault.byzantine);
-    for spec in judge.due(0, |k| *k == SpecKind::Initial) {
+    for spec in judge.due(0, |k| *k == SpecKind::Initial && stepper.origin.is_none()) {
         if !judge.holds(stepper, spec, &row, &firsts).map_err(|why| Halt::Spec(spec, why))? {
             return Ok(None);
         }

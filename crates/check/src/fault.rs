@@ -58,15 +58,8 @@ impl Fault {
 pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: &Bounds, apart: u64) -> Result<Vec<Fault>, CheckError> {
     let stuck = |why| CheckError::Stuck { function: "faults".into(), why };
     let n = bounds.n;
-    let forgeries = |senders: usize, byzantine: u64| {
-        // These states have no keys: no correct process has signed.
-        let (states, byzantine) = (vec![Datum::Unit; n], set_of(byzantine));
-        let forger = Forger { knowledge: signed::knowledge(machine, parameters, &states, &byzantine), byzantine: &byzantine, bounds };
-        forgeries(machine.algorithm(), facts, &forger, senders)
-    };
     match machine.faults(parameters).map_err(stuck)? {
-        Faults::Benign | Faults::Value { at_most: 0 } => Ok(vec![Fault::default()]),
-        Faults::Value { at_most } => Ok(vec![Fault { alter: at_most.min(n), byzantine: 0, forgeries: forgeries(at_most.min(n), 0)? }]),
+        Faults::Benign | Faults::Value { .. } => Ok(vec![with_byzantine(machine, facts, parameters, bounds, 0)?]),
         Faults::Byzantine { at_most } => {
             let told = if facts.asymmetric.is_some() { (1 << n) - 1 } else { apart };
             let free: Vec<usize> = (0..n).filter(|p| told >> p & 1 == 0).collect();
@@ -76,7 +69,7 @@ pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: 
                     let byzantine = free[free.len() - others..].iter().fold(named, |set, p| set | 1 << p);
                     // Of a system without a process that follows the text nothing is said.
                     if byzantine != 0 && byzantine.count_ones() < n as u32 {
-                        all.push(Fault { alter: 0, byzantine, forgeries: forgeries(byzantine.count_ones() as usize, byzantine)? });
+                        all.push(with_byzantine(machine, facts, parameters, bounds, byzantine)?);
                     }
                 }
             }
@@ -84,6 +77,26 @@ pub fn faults(machine: &dyn Machine, facts: &Facts, parameters: &Datum, bounds: 
             Ok(all)
         }
     }
+}
+
+/// The faults of a system in which exactly the processes of this mask are Byzantine.
+pub(crate) fn with_byzantine(
+    machine: &dyn Machine,
+    facts: &Facts,
+    parameters: &Datum,
+    bounds: &Bounds,
+    byzantine: u64,
+) -> Result<Fault, CheckError> {
+    let model = machine.faults(parameters).map_err(|why| CheckError::Stuck { function: "faults".into(), why })?;
+    let alter = if let Faults::Value { at_most } = model { at_most.min(bounds.n) } else { 0 };
+    let senders = alter + byzantine.count_ones() as usize;
+    if senders == 0 {
+        return Ok(Fault::default());
+    }
+    // These states have no keys: no correct process has signed.
+    let (states, faulty) = (vec![Datum::Unit; bounds.n], set_of(byzantine));
+    let forger = Forger { knowledge: signed::knowledge(machine, parameters, &states, &faulty), byzantine: &faulty, bounds };
+    Ok(Fault { alter, byzantine, forgeries: forgeries(machine.algorithm(), facts, &forger, senders)? })
 }
 
 /// Whether a message can be forged with these parameters: the predicates of every round admit that each process receives one forged message

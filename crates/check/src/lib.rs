@@ -2,6 +2,7 @@
 //!
 //! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to check, and what is refused
 //! * [`search()`]: a check that chooses its own bounds; `walk`: its random walks; `work`: its budget
+//! * [`run::onward`]: a search that starts in a given state
 //! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result; [`limits`]: time, memory and the size of enumerations
 //! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its processes

@@ -5,6 +5,7 @@ mod batch;
 pub(crate) mod cases;
 mod glance;
 mod lasso;
+pub mod onward;
 mod period;
 pub mod search;
 mod shown;

@@ -81,6 +81,8 @@ pub struct Stepper<'m> {
     pub rounds: usize,
     /// If the round number is not stored: the phases after which it starts again from zero.
     pub period: usize,
+    /// The state in which runs start; `None`: in the initial states of their inputs.
+    pub(crate) origin: Option<&'m SystemData>,
     /// What stops a step that takes long.
     pub(crate) signals: Signals<'m>,
     /// Local states.
@@ -115,6 +117,7 @@ impl<'m> Stepper<'m> {
             set,
             rounds,
             period: 1,
+            origin: None,
             signals: Signals::default(),
             locals: Interner::default(),
             messages: Interner::default(),
@@ -233,6 +236,26 @@ impl<'m> Stepper<'m> {
         }
         let state = first.ok_or_else(|| Stuck::Sort("no initial state".into()))?;
         Ok(self.locals.number(state))
+    }
+
+    /// The row in which runs from these inputs start, and the first local states. With an origin, the inputs are not read.
+    pub(crate) fn start(&mut self, inputs: &[Datum]) -> Result<(Vec<u32>, Vec<u32>), Stuck> {
+        let (n, facts) = (self.set.n, self.set.facts);
+        let (mut row, mut firsts) = (vec![0; self.width()], vec![]);
+        for p in 0..n {
+            let (first, now) = match self.origin {
+                Some(state) => (self.locals.number(state.first[p].clone()), self.locals.number(state.now[p].clone())),
+                None => self.init(Pid::new(p), &inputs[p]).map(|local| (local, local))?,
+            };
+            firsts.push(first);
+            row[p] = self.proc(first, now);
+        }
+        let round = self.origin.map_or(0, |state| state.round);
+        row[n] = if facts.uses_round { round } else { round % (self.rounds * self.period) } as u32;
+        if facts.uses_kernel {
+            row[n + 1] = self.origin.map_or((1 << n) - 1, |state| state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index()));
+        }
+        Ok((row, firsts))
     }
 
     /// The untyped system of a row.

@@ -1,8 +1,10 @@
 //! The arguments of every command, with examples and exit codes in its help.
 
+mod explore;
 pub mod parse;
 mod runs;
 
+pub use explore::{Explore, Exports};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 
 use clap::{Args as Arguments, Parser, Subcommand};
@@ -35,6 +37,8 @@ pub enum Command {
     Explain(Explain),
     /// Checks every heard-of assignment for small n: properties, invariants, liveness
     Check(Check),
+    /// Steps through an algorithm in the browser, with you as the adversary, and saves the run as a test
+    Explore(Explore),
     /// Proves every verification condition for all n
     Prove(Prove),
     /// Checks certificates of proofs, independently of the prover
@@ -54,12 +58,14 @@ pub enum Command {
     FaultyMember(FaultyMember),
     /// Creates TLS certificates for a cluster
     Certificates(Certificates),
-    /// Replays recorded runs in lock-step and compares every local state
+    /// Replays recorded runs in lock-step and compares every local state, or replays scenarios
     Replay(Replay),
     /// Puts an algorithm under load: decisions per second, CPU time and latency per decision
     Bench(Bench),
     /// Runs a one-minute tour of the main commands
     Demo(Demo),
+    /// Prints the script that completes these commands in a shell
+    Completions(Completions),
 }
 
 /// `new`
@@ -470,6 +476,16 @@ pub enum Judges {
 #[derive(Arguments, Debug)]
 #[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 success; 1 violated; 2 usage or environment")]
 pub struct Demo {}
+
+/// `completions`
+#[derive(Arguments, Debug)]
+#[command(after_help = "Example: heardof completions bash\n\n\
+    To load the script in bash, add `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 printed; 2 usage")]
+pub struct Completions {
+    /// The shell
+    #[arg(value_enum)]
+    pub shell: clap_complete::Shell,
+}
 
 /// How many input values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

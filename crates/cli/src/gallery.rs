@@ -125,7 +125,8 @@ fn starts(entry: &Entry) -> Result<Vec<Start>, Stuck> {
     Ok(vec![])
 }
 
-fn has_zero(parameters: &Datum) -> bool {
+/// Whether a number in the parameters is 0, as a bound on faults may be.
+pub fn has_zero(parameters: &Datum) -> bool {
     match parameters {
         Datum::Nat(number) => *number == 0,
         Datum::Struct(_, _, values) => values.iter().any(has_zero),

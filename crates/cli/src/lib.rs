@@ -1,5 +1,5 @@
 //! The command line of Heardof for any set of algorithms:
-//! `new list explain check prove certify solve mutants simulate run cluster certificates replay bench demo`.
+//! `new list explain check explore prove certify solve mutants simulate run cluster certificates replay bench demo completions`.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`: `heardof::cli!(MyAlgorithm<u64>);`.
 //!
@@ -13,9 +13,11 @@ mod branches;
 mod certify;
 mod check;
 mod cluster;
+mod completions;
 mod counterexample;
 mod demo;
 mod derived;
+mod explore;
 mod gallery;
 mod json_values;
 mod list;
@@ -27,6 +29,7 @@ mod refuted;
 pub mod registry;
 mod replay;
 mod run;
+mod scenario;
 mod show;
 mod simulate;
 mod solve;
@@ -39,6 +42,7 @@ mod watch;
 mod ways;
 
 pub use registry::Registry;
+pub use scenario::command::assert_scenario;
 
 use clap::Parser;
 use clap::error::ErrorKind;
@@ -163,6 +167,7 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::List(a) => list::list(registry, &a),
         args::Command::Explain(a) => list::explain(registry, &a),
         args::Command::Check(a) => check::check(registry, &a, check::Unbounded::Search),
+        args::Command::Explore(a) => explore::explore(registry, &a),
         args::Command::Prove(a) => prove::prove(registry, &a),
         args::Command::Certify(a) => certify::certify(registry, &a),
         args::Command::Solve(a) => solve::solve(&a),
@@ -172,8 +177,12 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::Cluster(a) => cluster::cluster(registry, &a),
         args::Command::FaultyMember(a) => cluster::faulty::run(registry, &a),
         args::Command::Certificates(a) => run::certificates(&a),
+        args::Command::Replay(a) if a.traces.iter().any(|file| scenario::command::is_scenario(file)) => {
+            scenario::command::replay(registry, &a)
+        }
         args::Command::Replay(a) => replay::replay(registry, &a),
         args::Command::Bench(a) => bench::bench(registry, &a),
         args::Command::Demo(a) => demo::demo(registry, &a),
+        args::Command::Completions(a) => Ok(completions::completions(&a)),
     }
 }

@@ -19,9 +19,10 @@ pub mod tell;
 
 use crate::Failure;
 use crate::args::Pictures;
+pub use diagram::playable;
 use story::{Run, Story};
-pub use svg::escaped;
 use svg::{DECISIONS, Drawing, PALETTE};
+pub use svg::{STYLE as PICTURE_STYLE, cut, escaped};
 
 /// How many rounds of a run are shown.
 const MOST_ROUNDS: usize = 90;
@@ -110,19 +111,23 @@ impl Page {
     }
 }
 
+/// The colours as variables of a style sheet, light and dark.
+pub fn palette() -> String {
+    let colours = |pick: fn(&svg::Colour) -> &str| PALETTE.iter().map(|c| format!("--{}:{};", c.0, pick(c))).collect::<String>();
+    format!(":root{{{}}}\n@media screen and (prefers-color-scheme:dark){{:root{{{}}}}}\n", colours(|c| c.1), colours(|c| c.2))
+}
+
 /// A whole document that needs nothing else, with a heading; `style` may use the palette.
 pub fn document(title: &str, style: &str, body: &str) -> String {
-    let colours = |pick: fn(&svg::Colour) -> &str| PALETTE.iter().map(|c| format!("--{}:{};", c.0, pick(c))).collect::<String>();
-    let (light, dark, title) = (colours(|c| c.1), colours(|c| c.2), escaped(title));
+    let (palette, title) = (palette(), escaped(title));
     format!(
         "<!doctype html>\n<html lang=en>\n<head>\n<meta charset=utf-8>\n<meta name=viewport content=\"width=device-width\">\n\
-         <title>{title}</title>\n<style>\n:root{{{light}}}\n@media screen and (prefers-color-scheme:dark){{:root{{{dark}}}}}\n\
-         {STYLE}{style}</style>\n</head>\n<body>\n<h1>{title}</h1>\n{body}</body>\n</html>\n"
+         <title>{title}</title>\n<style>\n{palette}{STYLE}{style}</style>\n</head>\n<body>\n<h1>{title}</h1>\n{body}</body>\n</html>\n"
     )
 }
 
 /// A sentence with `` `names` ``.
-fn prose(text: &str) -> String {
+pub fn prose(text: &str) -> String {
     let parts = escaped(text);
     let parts = parts.split('`').enumerate();
     parts.map(|(k, part)| if k % 2 == 1 { format!("<code>{part}</code>") } else { part.to_string() }).collect()

@@ -3,7 +3,7 @@
 use crate::args::Command;
 use crate::registry::{Place, Registry};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
-use heardof_core::ir::Pos;
+use heardof_core::ir::{Algorithm, Pos};
 use heardof_reader::{Diagnostic, File, Read, Reading};
 use serde_json::{Value, json};
 use std::io::{self, IsTerminal, Read as _};
@@ -34,6 +34,7 @@ fn words(command: &Command) -> (Vec<String>, bool) {
         Command::List(a) => (a.algorithms.clone(), a.json),
         Command::Explain(a) => (a.algorithms.clone(), a.json),
         Command::Check(a) => (a.algorithms.clone(), a.json),
+        Command::Explore(a) => (vec![a.algorithm.clone()], false),
         Command::Prove(a) => (a.algorithms.clone(), a.json),
         Command::Mutants(a) => (a.algorithms.clone(), a.json),
         Command::Certify(a) => (a.algorithms.clone(), a.json),
@@ -70,7 +71,7 @@ pub fn read(registry: &mut Registry, command: &Command) -> Files {
     if is_json {
         println!("{}", to_json(&wrong));
     } else {
-        wrong.iter().for_each(|w| eprint!("{}", w.text()));
+        wrong.iter().for_each(|w| eprint!("{}", w.text(&terminal_renderer())));
     }
     Files::Bad
 }
@@ -105,6 +106,18 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
     Ok(())
 }
 
+/// The algorithm `name` in a new `reading` of `file`, or the only one in it. The error is the plain text that a command would print.
+pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Algorithm, String> {
+    let fail = |message, reading| Wrong { file: file.to_string(), message, reading }.text(&Renderer::plain());
+    let mut reading = reading.map_err(|error| fail(Some(error.to_string()), Reading::default()))?;
+    let is_wanted = |read: &Read| read.algorithm.name == name || reading.algorithms.len() == 1;
+    match reading.algorithms.iter().position(is_wanted) {
+        _ if !reading.errors.is_empty() => Err(fail(None, reading)),
+        Some(index) => Ok(reading.algorithms.swap_remove(index).algorithm),
+        None => Err(fail(Some(format!("there is no algorithm `{name}` in it")), reading)),
+    }
+}
+
 /// Reads a file, or standard input for `-`.
 pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
     // One byte more than the limit shows that a file is too large, even if it is an endless device.
@@ -125,14 +138,16 @@ fn byte(text: &str, at: Pos) -> usize {
     start + line.char_indices().nth(at.column.saturating_sub(1) as usize).map_or(line.len(), |(k, _)| k)
 }
 
+fn terminal_renderer() -> Renderer {
+    if io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none() { Renderer::styled() } else { Renderer::plain() }
+}
+
 impl Wrong {
     /// As a person reads it: each error with its line of the file.
-    fn text(&self) -> String {
-        let color = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
-        let renderer = if color { Renderer::styled() } else { Renderer::plain() };
+    fn text(&self, renderer: &Renderer) -> String {
         let mut out = String::new();
         for error in &self.reading.errors {
-            out += &shown(&renderer, self.reading.files.get(error.file), error);
+            out += &shown(renderer, self.reading.files.get(error.file), error);
             out += "\n\n";
         }
         match (&self.message, self.reading.errors.len()) {

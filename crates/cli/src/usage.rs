@@ -79,7 +79,7 @@ mod tests {
         );
         check(
             "heardof chekc a",
-            "unknown command `chekc`: expected one of new, list, explain, check, prove, certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo; see `heardof --help`",
+            "unknown command `chekc`: expected one of new, list, explain, check, explore, prove, certify, solve, mutants, simulate, run, cluster, certificates, replay, bench, demo, completions; see `heardof --help`",
         );
     }
 }

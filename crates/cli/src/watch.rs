@@ -27,11 +27,16 @@ pub fn asked(command: &Command) -> Option<Vec<String>> {
 }
 
 /// What the files have in them, those that they use too. A file that is just being replaced counts as empty.
-fn contents(files: &[String], problems: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+pub fn contents(files: &[String], problems: &str) -> BTreeMap<PathBuf, Vec<u8>> {
     let read = files.iter().filter_map(|file| source::load(source::parts(file).0, problems).ok());
     let used = read.flat_map(|reading| reading.files).map(|file| file.path);
     let named = files.iter().map(|file| PathBuf::from(source::parts(file).0));
     used.chain(named).map(|path| (path.clone(), std::fs::read(path).unwrap_or_default())).collect()
+}
+
+/// Whether the files still have these [`contents`].
+pub fn is_unchanged(contents: &BTreeMap<PathBuf, Vec<u8>>) -> bool {
+    contents.iter().all(|(path, text)| std::fs::read(path).unwrap_or_default() == *text)
 }
 
 /// Runs this command line without `--watch`, and again after every change, until it is interrupted.
@@ -54,7 +59,7 @@ pub fn watch(files: &[String], problems: &str) -> ExitCode {
                 return ExitCode::from(2);
             }
         };
-        while before.iter().all(|(path, text)| std::fs::read(path).unwrap_or_default() == *text) {
+        while is_unchanged(&before) {
             if child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(Some(_)))) {
                 child = None;
                 eprintln!("watching {}; Ctrl-C ends it", files.join(", "));

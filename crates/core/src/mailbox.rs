@@ -15,6 +15,8 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 pub struct Tape {
     script: Vec<usize>,
     seed: Option<u8>,
+    /// An entry of the script may exceed the number of possibilities.
+    is_clamped: bool,
     taken: Mutex<Vec<(usize, usize)>>,
     /// Those of `taken` that are calls of `choose_from`.
     elements: Mutex<Vec<(usize, usize)>>,
@@ -37,6 +39,11 @@ impl Tape {
     pub fn new(script: Vec<usize>) -> Arc<Tape> {
         Arc::new(Tape { script, ..Tape::default() })
     }
+    /// A tape for a `script` that a user has written: where an entry is too large, it takes the last possibility. Compare with
+    /// [`Tape::script`] afterwards.
+    pub fn clamped(script: Vec<usize>) -> Arc<Tape> {
+        Arc::new(Tape { script, is_clamped: true, ..Tape::default() })
+    }
     /// A tape that resolves ties and choices as a node does in a round with this seed. A recording does not contain the seed: a replay
     /// tries each until it gets the recorded state.
     pub fn seeded(seed: u8) -> Arc<Tape> {
@@ -57,6 +64,7 @@ impl Tape {
     pub fn choose(&self, arity: usize) -> usize {
         let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
         let choice = self.script.get(taken.len()).copied().unwrap_or(0);
+        let choice = if self.is_clamped { choice.min(arity.saturating_sub(1)) } else { choice };
         assert!(choice < arity, "choice {choice} of {arity}");
         taken.push((choice, arity));
         choice

@@ -3,6 +3,7 @@
 mod bad_input;
 mod documents;
 mod evidence;
+mod explore;
 mod faulty;
 mod files;
 mod ghosts;

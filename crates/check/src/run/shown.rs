@@ -20,6 +20,11 @@ fn stuck(why: Stuck) -> CheckError {
     CheckError::Stuck { function: "a step of a counterexample".into(), why }
 }
 
+/// The number of the round after `run`.
+fn next_number(stepper: &Stepper<'_>, run: &Counterexample) -> usize {
+    stepper.origin.map_or(0, |state| state.round) + run.rounds.len()
+}
+
 /// Walks concretely along canonical rows, from the inputs.
 fn walk(
     stepper: &mut Stepper<'_>,
@@ -28,14 +33,7 @@ fn walk(
     phases: &Phases,
 ) -> Result<(Counterexample, Vec<u32>), CheckError> {
     let n = stepper.set.n;
-    let mut row = vec![0; stepper.width()];
-    for (p, input) in Pid::all(n).zip(&explored.inputs) {
-        let local = stepper.init(p, input).map_err(stuck)?;
-        row[p.index()] = stepper.proc(local, local);
-    }
-    if stepper.set.facts.uses_kernel {
-        row[n + 1] = (1 << n) - 1;
-    }
+    let (mut row, _) = stepper.start(&explored.inputs).map_err(stuck)?;
     let states =
         |stepper: &Stepper<'_>, row: &[u32]| row[..n].iter().map(|p| stepper.locals.value(stepper.now(*p)).clone()).collect::<Vec<_>>();
     let before = states(stepper, &row);
@@ -43,7 +41,7 @@ fn walk(
         n,
         parameters: stepper.set.parameters.clone(),
         inputs: explored.inputs.clone(),
-        initially: before.clone(),
+        initially: stepper.origin.map_or(&before, |state| &state.first).clone(),
         before,
         rounds: vec![],
         byzantine: set_of(stepper.set.fault.byzantine),
@@ -69,7 +67,7 @@ fn extend(
     let concrete = stepper.concrete(row, &explored.firsts, rule, target, false, is_good).map_err(stuck)?;
     let concrete = concrete.ok_or_else(|| not_concrete(run))?;
     // Rounds that the text does not tell apart are numbered on.
-    run.rounds.push(Round { number: run.rounds.len(), ..concrete.round });
+    run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
     Ok(concrete.row)
 }
 
@@ -117,7 +115,7 @@ fn last_step(
     let _ = stepper.successors(row, firsts, rule, &mut |aligned, _| steps.extend_from_slice(aligned));
     let exact = steps.chunks(row.len()).find(|next| fits(stepper, next)).ok_or_else(|| not_concrete(run))?;
     let concrete = stepper.concrete(row, firsts, rule, exact, true, false).map_err(stuck)?.ok_or_else(|| not_concrete(run))?;
-    run.rounds.push(Round { number: run.rounds.len(), ..concrete.round });
+    run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
     Ok(concrete.row)
 }
 
@@ -211,7 +209,7 @@ pub(super) fn show_found(
             let forged = stepper.stopping_forgeries(&row, &explored.firsts, rule, process).unwrap_or_default();
             let forged: Vec<String> = forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
             let cause = if forged.is_empty() { String::new() } else { format!(", after it received the forged {}", forged.join(", ")) };
-            let explanation = format!("{process} has no next state in round {}: {why}{cause}", run.rounds.len());
+            let explanation = format!("{process} has no next state in round {}: {why}{cause}", next_number(stepper, &run));
             run.stuck = Some((process, why));
             ("stuck".into(), "stuck", explanation)
         }

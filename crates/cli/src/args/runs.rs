@@ -188,14 +188,15 @@ pub struct Certificates {
 /// `replay`
 #[derive(Arguments, Debug)]
 #[command(
-    after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n\n\
-    The replay of a long-lived algorithm also evaluates its properties and invariants.\n\n\
+    after_help = "Examples:\n  heardof replay traces/p0.trace traces/p1.trace traces/p2.trace\n  heardof replay traces/p0.trace --html run.html\n  heardof replay traces/p0.trace paxos.rs\n  \
+    heardof replay figure8.scenario raft.rs\n\n\
+    The replay of a long-lived algorithm also evaluates its properties and invariants. So does that of a scenario, which `heardof explore` saves.\n\n\
     Exit codes: 0 every state agrees; 1 a mismatch or a violation, and it is shown; \
     2 usage or environment: a trace is damaged, or belongs to another run or algorithm; \
-    3 a long-lived run has no round"
+    3 a long-lived run has no round, or a scenario no longer applies or breaks an assumption"
 )]
 pub struct Replay {
-    /// The traces of all processes of one run, and the source file (*.rs) of the algorithm unless it is built into this program
+    /// The traces of all processes of one run, or scenarios (*.scenario), and the source file (*.rs) of the algorithm unless it is built into this program
     #[arg(required = true, value_name = "TRACE")]
     pub traces: Vec<PathBuf>,
     /// Evaluates every property and invariant in every round, however long that takes [default: for about a second each]

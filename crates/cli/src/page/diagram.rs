@@ -73,12 +73,24 @@ impl Frame {
 
 /// Draws a run: pictures to put below each other.
 pub fn draw(run: &Run) -> Vec<Drawing> {
-    let artist = Artist { run, cards: Cards::new(run) };
+    let artist = Artist { run, cards: Cards::new(run), purpose: Purpose::Reading };
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
     // As many rows as it takes, and all about as long.
     let even = (WIDTH as usize / 2..WIDTH as usize).step_by(20).map(|width| rows(&columns, width as f64));
     even.into_iter().find(|rows| rows.len() == widest.len()).unwrap_or(widest).into_iter().map(|row| artist.row(row)).collect()
+}
+
+/// Draws one row for `explore`: from the round `first` on, or from the start. Each message has a target for the pointer.
+pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
+    let artist = Artist { run, cards: Cards::new(run), purpose: Purpose::Playing };
+    let mut columns = artist.columns();
+    columns.retain(|column| match column.what {
+        What::Start => first.is_none(),
+        What::Round(k) => first.is_none_or(|first| run.rounds[k].number >= first),
+        What::Gap(..) | What::End => false,
+    });
+    artist.row(&columns)
 }
 
 /// As many columns in a row as fit; neither the start nor the end stands alone, and a phase stays together where it can.
@@ -111,6 +123,15 @@ pub fn drawn(run: &Run) -> Drawing {
 struct Artist<'a> {
     run: &'a Run,
     cards: Cards<'a>,
+    purpose: Purpose,
+}
+
+/// What a picture is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Reading,
+    /// Messages can be clicked, and the page around the picture shows the heard-of sets.
+    Playing,
 }
 
 impl Artist<'_> {
@@ -165,7 +186,8 @@ impl Artist<'_> {
         let squares = lines + if marks.is_empty() { 0.0 } else { FLAGS } + DIGITS;
         let frame = Frame { high, squares, cell: if self.has_lines() { 14.0 } else { 8.0 } };
         let width = LEFT + columns.iter().map(|column| column.width).sum::<f64>() + 12.0;
-        let mut out = Drawing { width, height: squares + frame.cell * self.n() as f64 + 8.0, body: String::new() };
+        let height = if self.purpose == Purpose::Playing { lines + FLAGS } else { squares + frame.cell * self.n() as f64 + 8.0 };
+        let mut out = Drawing { width, height, body: String::new() };
         let mut x = LEFT;
         let mut phase = None;
         for column in columns {
@@ -178,9 +200,10 @@ impl Artist<'_> {
             }
             x += column.width;
         }
-        for p in (0..self.n()).filter(|_| self.has_lines()) {
-            out.text("label", 4.0, frame.y(p) + 4.0, &format!("p{p}"));
+        if self.purpose == Purpose::Reading {
+            self.names(&mut out, &frame);
         }
+
         for (at, says) in marks {
             let x = LEFT + columns[..=at].iter().map(|column| column.width).sum::<f64>() - 3.0;
             out.add(format_args!("<g class=\"after\" data-after=\"{}\">", self.done(columns[at].what).1));
@@ -189,7 +212,19 @@ impl Artist<'_> {
             out.text(class, x, lines + 17.0, &says);
             out.add(format_args!("</g>"));
         }
+        if self.purpose == Purpose::Playing {
+            // The page keeps this group in view while the row scrolls.
+            out.add(format_args!("<g id=\"names\"><rect class=\"paper\" width=\"28\" height=\"{height:.0}\"/>"));
+            self.names(&mut out, &frame);
+            out.add(format_args!("</g>"));
+        }
         out
+    }
+
+    fn names(&self, out: &mut Drawing, frame: &Frame) {
+        for p in (0..self.n()).filter(|_| self.has_lines()) {
+            out.text("label", 4.0, frame.y(p) + 4.0, &format!("p{p}"));
+        }
     }
 
     /// How many rounds of the algorithm there have been where a column begins, and where it ends.
@@ -300,7 +335,10 @@ impl Artist<'_> {
                 }
             }
         }
-        self.squares(out, frame, x + 22.0, &round.steps);
+        match self.purpose {
+            Purpose::Reading => self.squares(out, frame, x + 22.0, &round.steps),
+            Purpose::Playing => targets(out, frame, (x + 8.0, x + column.arrows), &round.steps),
+        }
         out.add(format_args!("</g>"));
     }
 
@@ -345,6 +383,17 @@ impl Artist<'_> {
             let at = (p as f64 + 0.5) * cell;
             out.text("digit", x + at, top - 4.0, &p.to_string());
             out.text("digit", x - 8.0, top + at + 3.0, &p.to_string());
+        }
+    }
+}
+
+/// An invisible wide line over each message. It leaves out the ends, where the messages of a process meet.
+fn targets(out: &mut Drawing, frame: &Frame, (left, right): (f64, f64), steps: &[Step]) {
+    for (p, step) in steps.iter().enumerate() {
+        for message in step.heard.iter().chain(&step.missed) {
+            let (q, title) = (message.from, title(p, message, ""));
+            let at = |share: f64| format!("{:.0} {:.0}", left + share * (right - left), frame.y(q) + share * (frame.y(p) - frame.y(q)));
+            out.add(format_args!("<path class=\"target\" data-link=\"{q} {p}\" d=\"M{}L{}\">{title}</path>", at(0.1), at(0.9)));
         }
     }
 }

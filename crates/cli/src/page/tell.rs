@@ -139,7 +139,7 @@ fn read(text: &str, sort: &Sort) -> Result<Datum, Stuck> {
 }
 
 /// The fields of a state as texts.
-pub(super) fn texts(state: Option<&Datum>) -> State {
+pub fn texts(state: Option<&Datum>) -> State {
     match state {
         None => vec![],
         Some(Datum::Struct(_, _, values)) => values.iter().map(Datum::to_string).collect(),

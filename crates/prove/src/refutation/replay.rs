@@ -4,6 +4,7 @@
 //! If the prover and the program agree on the step, the counterexample applies to the program and not only to its translation.
 
 mod overflow;
+pub(super) mod witness;
 
 use super::numbered::numbered;
 use super::read::{Reader, has_symbols};
@@ -103,7 +104,7 @@ type Moments<'f, 'm> = &'f dyn Fn(Pid) -> Moment<'m>;
 
 impl Step<'_> {
     /// Calls `replay` with the states before the round.
-    fn in_first_state(&self, replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<Replay, String>) -> Result<Replay, String> {
+    fn in_first_state<T>(&self, replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<T, String>) -> Result<T, String> {
         let algorithm = self.machine.algorithm();
         let n = self.reader.model.n as usize;
         let (phase, round) = self.when();

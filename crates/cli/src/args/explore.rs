@@ -1,0 +1,82 @@
+//! The arguments of `explore`.
+
+use super::parse;
+use clap::{ArgGroup, Args as Arguments};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// `explore`
+#[derive(Arguments, Debug)]
+#[command(
+    group = ArgGroup::new("opening").args(["open", "check", "prove"]),
+    group = ArgGroup::new("counterexample").args(["check", "prove"]),
+    after_help = "Examples:\n  heardof explore raft.rs\n  heardof explore tendermint -n 4\n  heardof explore raft.rs figure8.scenario\n  \
+    heardof explore raft_figure8 --check -n 3 --phases 5 --values 1 --save figure8.scenario\n  heardof explore paxos.rs --prove\n  \
+    heardof explore last_voting traces/p0.trace traces/p1.trace traces/p2.trace --itf run.itf.json\n\n\
+    The command serves a page on this machine, and prints its address. When you save the algorithm's file, the page replays the same\n\
+    choices on the new source. With --save, --itf or --record, the command writes the run and exits instead.\n\n\
+    Exit codes: 0 written; 2 usage or environment, or there is no counterexample to open"
+)]
+pub struct Explore {
+    /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
+    #[arg(value_name = "ALGORITHM|FILE")]
+    pub algorithm: String,
+    /// The run to open: a scenario (*.scenario), or the traces of all processes of one run [default: a new run]
+    #[arg(value_name = "SCENARIO|TRACE", conflicts_with_all = ["n", "parameters"])]
+    pub open: Vec<PathBuf>,
+    /// Opens a counterexample of `check`; it prefers one to a property
+    #[arg(long)]
+    pub check: bool,
+    /// Opens a counterexample to induction that `prove` finds
+    #[arg(long, conflicts_with_all = ["n", "parameters"])]
+    pub prove: bool,
+    /// Opens only a counterexample to a function or condition whose name contains this
+    #[arg(long, value_name = "TEXT", requires = "counterexample")]
+    pub only: Option<String>,
+    /// How many processes, 1 to 16 [default: the fewest from 3 on that tolerate a fault; with --check, its sizes]
+    #[arg(short, value_parser = parse::count, value_name = "NUMBER")]
+    pub n: Option<usize>,
+    /// Fixes a parameter, such as `--param f=1`
+    #[arg(long = "param", value_name = "NAME=VALUE")]
+    pub parameters: Vec<String>,
+    /// How many rounds to open: of a new run, without faults [default: 1], or of traces [default: at most 500]
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER", conflicts_with = "counterexample")]
+    pub rounds: Option<usize>,
+    /// How many phases --check explores [default: as many as its search reaches]
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER", requires = "check")]
+    pub phases: Option<usize>,
+    /// How many values an input, a request or a forged message can have in --check and in a search from the page
+    #[arg(long, value_parser = parse::count, default_value = "2", value_name = "NUMBER")]
+    pub values: usize,
+    /// Time for a search from the page [default: 10s], for --check [default: 2m], and for each condition of --prove [default: 1m]
+    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    pub time_limit: Option<Duration>,
+    /// The port on 127.0.0.1; 0 takes a free one [default: 7878, or a free one if that is taken]
+    #[arg(long, value_name = "NUMBER", conflicts_with = "exports")]
+    pub port: Option<u16>,
+    /// Where to write the run
+    #[command(flatten)]
+    pub exports: Exports,
+}
+
+/// The files that `explore` writes instead of serving the page.
+#[derive(Arguments, Debug)]
+#[group(id = "exports")]
+pub struct Exports {
+    /// Writes the run as a scenario that expects no violation, for `replay` and for tests
+    #[arg(long, value_name = "FILE")]
+    pub save: Option<PathBuf>,
+    /// Writes the run in the Informal Trace Format of Apalache and Quint
+    #[arg(long, value_name = "FILE")]
+    pub itf: Option<PathBuf>,
+    /// Writes the trace that each process would have recorded into this folder
+    #[arg(long, value_name = "FOLDER")]
+    pub record: Option<PathBuf>,
+}
+
+impl Exports {
+    /// Whether anything is to be written.
+    pub fn any(&self) -> bool {
+        self.save.is_some() || self.itf.is_some() || self.record.is_some()
+    }
+}

@@ -1,0 +1,81 @@
+//! `explore`: a page on which the user plays the adversary, one round at a time.
+//!
+//! ```text
+//!   browser ── URL, action ──► server ──► session ──► edit ──► scenario::Run
+//!      ▲                                     │
+//!      └────────── new URL, HTML ◄── view ◄──┘
+//! ```
+//!
+//! The URL holds the whole run, so the session is only a cache. The script of the page sends actions and shows the answers.
+
+mod action;
+mod address;
+mod edit;
+mod opening;
+mod search;
+mod server;
+mod session;
+mod view;
+
+use crate::args::{self, Exports};
+use crate::registry::{Entry, Registry};
+use crate::scenario::model::Model;
+use crate::scenario::{Subject, command, itf, recordings, text};
+use crate::{Failure, Verdict, source};
+use opening::Opened;
+use std::path::Path;
+
+pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
+    let entry = match registry.named(std::slice::from_ref(&args.algorithm))?.as_slice() {
+        [entry] => *entry,
+        several => {
+            let names: Vec<&str> = several.iter().map(|entry| entry.argument()).collect();
+            return Err(Failure::usage(format!("{}: expected one algorithm, found several: write {}", args.algorithm, names.join(" or "))));
+        }
+    };
+    let model = command::model(registry, entry)?;
+    if args.exports.any() {
+        let opened = opening::open(entry, &model, &subject(entry, args), args)?;
+        return export(&model, &opened, &args.exports).map(|()| Verdict::Holds);
+    }
+    // A port that is taken is reported before a search of minutes.
+    let listener = server::listen(args.port)?;
+    let opened = opening::open(entry, &model, &subject(entry, args), args)?;
+    opened.remarks.iter().for_each(|remark| println!("{remark}"));
+    let file = entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
+    let mut session = session::Session::new(model, opened, file, registry.problems(), search::Bounds::of(args));
+    server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)
+}
+
+fn subject(entry: &Entry, args: &args::Explore) -> Subject {
+    let name = Path::new(source::parts(&args.algorithm).0).file_name().map(|name| name.to_string_lossy().into_owned());
+    Subject { algorithm: entry.name.clone(), file: name.filter(|_| entry.file.is_some()) }
+}
+
+fn export(model: &Model<'_>, Opened { run, remarks, is_counterexample, .. }: &Opened, exports: &Exports) -> Result<(), Failure> {
+    let report = run.report(model);
+    remarks.iter().for_each(|remark| println!("{remark}"));
+    print!("{}", command::described(model, run, &report, "the run"));
+    let mut files = vec![];
+    if let Some(path) = &exports.save {
+        if !command::is_scenario(path) {
+            return Err(Failure::usage(format!("--save {}: expected a name that ends in .scenario", path.display())));
+        } else if *is_counterexample && report.verdict != Verdict::Violated {
+            return Err(Failure::usage("--save: this counterexample does not fail as a scenario, so it cannot be a regression test"));
+        }
+        files.push((path.clone(), text::print(&run.as_test(model), model.algorithm())));
+    }
+    if let Some(path) = &exports.itf {
+        run.frames().first().ok_or_else(|| Failure::usage("--itf: the run has no first state"))?;
+        files.push((path.clone(), itf::trace(model, run)));
+    }
+    if let Some(folder) = &exports.record {
+        files.extend(recordings::recordings(model, run)?.into_iter().map(|(p, text)| (folder.join(format!("{p}.trace")), text)));
+        std::fs::create_dir_all(folder).map_err(|error| Failure::usage(format!("{}: {error}", folder.display())))?;
+    }
+    for (path, text) in files {
+        std::fs::write(&path, text).map_err(|error| Failure::usage(format!("{}: {error}; it was not written", path.display())))?;
+        println!("written: {}", path.display());
+    }
+    Ok(())
+}

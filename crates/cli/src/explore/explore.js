@@ -1,0 +1,197 @@
+// Sends the user's actions to the program, and shows the HTML that it returns. The script knows nothing about algorithms or runs.
+const byId = id => document.getElementById(id)
+const page = byId('page')
+const POLL_MS = 400
+let queue = Promise.resolve()
+let waiting = 0
+let version = null
+let isRendering = false
+
+const fragment = () => location.hash.slice(1)
+const runOf = url => url.replace(/&at=\d+$/, '')
+// The entries that this page has added to the history are numbered, so that "undo" never leaves the page.
+const depth = () => history.state?.depth ?? 0
+
+function say(text) {
+  byId('activity').hidden = !text
+  byId('activity').textContent = text
+}
+
+// Actions run in order, each on the URL that the one before has left.
+function send(action) {
+  waiting += 1
+  page.ariaBusy = 'true'
+  queue = queue.then(() => perform(action)).catch(error => say(`No answer from heardof explore: ${error.message}`)).then(() => {
+    waiting -= 1
+    page.ariaBusy = String(waiting > 0)
+  })
+}
+
+async function perform(action) {
+  const [url, start] = [fragment(), performance.now()]
+  const doing = action.do === 'search' ? 'Searching for a violation' : 'Computing'
+  const timer = setInterval(() => say(`${doing}… ${Math.round((performance.now() - start) / 1000)} s`), 500)
+  try {
+    const response = await fetch('/call', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ url, action }) })
+    if (!response.ok) throw new Error(await response.text())
+    const reply = await response.json()
+    say('')
+    // If the user has gone to another URL meanwhile, that one is shown next.
+    if (fragment() === url) receive(action, url, reply)
+  } finally {
+    clearInterval(timer)
+  }
+}
+
+function receive(action, url, reply) {
+  if (action.do === 'suggest') return byId('forgeries').replaceChildren(...reply.suggestions.map(text => new Option(text)))
+  version = reply.version
+  if (action.do !== 'show' && runOf(reply.url) !== runOf(url)) history.pushState({ depth: depth() + 1 }, '', '#' + reply.url)
+  else if (reply.url !== url) history.replaceState(history.state, '', '#' + reply.url)
+  render(reply.html)
+  if (reply.left) keepBranch(reply.left, url)
+  if (reply.file) download(reply.file)
+  const refusal = page.querySelector('.refusal')
+  byId('problem').hidden = !refusal
+  byId('problem').textContent = refusal?.textContent
+  if (action.do === 'load' && !refusal) byId('editor').close()
+  if (reply.text) {
+    byId('text').value = reply.text
+    byId('editor').showModal()
+  }
+}
+
+function render(html) {
+  const [focused, isOpen] = [document.activeElement, byId('findings')?.open]
+  const [key, wasInGrid] = [focused?.dataset.act ?? focused?.dataset.local, focused?.closest('.matrix')]
+  const [lastScroll, lastRound] = [byId('diagram')?.scrollLeft, byId('diagram')?.dataset.at]
+  isRendering = true
+  page.innerHTML = html
+  isRendering = false
+  document.title = `${page.querySelector('h1').textContent} · heardof explore`
+  if (isOpen && byId('findings')) byId('findings').open = true
+  const controls = [...page.querySelectorAll('[data-act], [data-local]')]
+  const same = key && controls.find(control => (control.dataset.act ?? control.dataset.local) === key)
+  ;(same || (wasInGrid && page.querySelector('.message')))?.focus({ preventScroll: true })
+  centre(page.querySelector('.timeline'), page.querySelector('[aria-current]'))
+  const diagram = byId('diagram')
+  if (!diagram) return
+  const round = diagram.querySelector(`[data-round="${Number(diagram.dataset.first) + Number(diagram.dataset.at) - 1}"]`)
+  round?.classList.add('current')
+  if (diagram.dataset.at === lastRound) diagram.scrollLeft = lastScroll
+  else centre(diagram, round)
+  diagram.onscroll = () => byId('names').setAttribute('transform', `translate(${diagram.scrollLeft})`)
+  diagram.onscroll()
+}
+
+function centre(container, element) {
+  if (!element) return
+  const [outer, inner] = [container.getBoundingClientRect(), element.getBoundingClientRect()]
+  container.scrollLeft += inner.left + inner.width / 2 - outer.left - outer.width / 2
+}
+
+function download({ name, text }) {
+  const href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }))
+  Object.assign(document.createElement('a'), { href, download: name }).click()
+  setTimeout(() => URL.revokeObjectURL(href), 60000)
+}
+
+let branches = JSON.parse(sessionStorage.getItem('branches') ?? '[]')
+
+function keepBranch(label, url) {
+  branches = [...branches.filter(branch => runOf(branch.url) !== runOf(url)), { label, url }].slice(-8)
+  showBranches()
+  sessionStorage.setItem('branches', JSON.stringify(branches))
+}
+
+function showBranches() {
+  const links = branches.map(({ label, url }) => Object.assign(document.createElement('a'), { href: '#' + url, textContent: label }))
+  byId('branches').replaceChildren('Other branches:', ...links)
+  byId('branches').hidden = !links.length
+}
+
+const local = {
+  undo: () => { queue = queue.then(() => depth() > 0 && history.back()) },
+  redo: () => { queue = queue.then(() => history.forward()) },
+  help: () => byId('help').showModal(),
+  close: () => document.querySelector('dialog[open]').close(),
+}
+
+document.addEventListener('click', event => {
+  const [button, round, branch] = ['button', '[data-round]', '#branches a'].map(selector => event.target.closest(selector))
+  if (button?.ariaDisabled === 'true') return
+  if (button?.dataset.local) return local[button.dataset.local]()
+  if (button?.dataset.act) {
+    const action = JSON.parse(button.dataset.act)
+    send(button.dataset.field ? { ...action, value: byId(button.dataset.field).value } : action)
+  } else if (round) {
+    send({ do: 'go', at: Number(round.dataset.round) - Number(byId('diagram').dataset.first) + 1 })
+    const link = event.target.dataset.link?.split(' ').map(Number)
+    if (link) send({ do: 'toggle', from: link[0], to: link[1] })
+  } else if (branch) {
+    event.preventDefault()
+    history.pushState({ depth: depth() + 1 }, '', branch.href)
+    send({ do: 'show' })
+  }
+})
+
+// A field that loses the focus to a click sends its value first. The answer waits for the click, which it would otherwise swallow.
+let released = Promise.resolve()
+document.addEventListener('pointerdown', event => {
+  if (!event.target.closest('button')) return
+  released = new Promise(resolve => ['pointerup', 'pointercancel'].forEach(name => addEventListener(name, () => setTimeout(resolve), { once: true })))
+})
+
+document.addEventListener('change', async ({ target }) => {
+  if (target.dataset.act && !isRendering) {
+    const click = released
+    queue = queue.then(() => click)
+    send({ ...JSON.parse(target.dataset.act), value: target.value })
+  }
+  if (target.id === 'file' && target.files.length) byId('text').value = await target.files[0].text()
+})
+
+document.addEventListener('focusin', ({ target }) => target.getAttribute('list') === 'forgeries' && send({ do: 'suggest' }))
+
+// Moves the focus to the nearest control in that direction.
+function moveInGrid(cell, [right, down]) {
+  const rows = [...cell.closest('table').rows]
+  for (let [x, y] = [cell.cellIndex + right, cell.parentElement.rowIndex + down]; rows[y] && x >= 0 && x < rows[0].cells.length; x += right, y += down) {
+    const control = rows[y].cells[x]?.querySelector('button, input, select')
+    if (control) return control.focus()
+  }
+}
+
+document.addEventListener('keydown', event => {
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return
+  if (event.key === 'Escape') return event.target.blur()
+  const direction = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[event.key]
+  const cell = event.target.closest('.matrix :is(td, th)')
+  const leavesEmptyField = event.target.matches('.matrix input') && !event.target.value && direction?.[0]
+  if (event.target.matches('input, select, textarea') && !leavesEmptyField) return
+  const key = { n: 'ArrowRight', p: 'ArrowLeft' }[event.key] ?? event.key
+  const button = [...page.querySelectorAll('[data-key]')].find(button => button.dataset.key === key)
+  if (cell && direction) moveInGrid(cell, direction)
+  else if (key === 'g') (page.querySelector('.message:not(.empty)') ?? page.querySelector('.main :is(.message, select, input)'))?.focus()
+  // While answers are outstanding, a button may be disabled only in the old page.
+  else if (button?.dataset.act && waiting > 0) send(JSON.parse(button.dataset.act))
+  else if (button) button.click()
+  else return
+  event.preventDefault()
+})
+
+async function poll() {
+  try {
+    const current = waiting === 0 ? await (await fetch('/version')).json() : version
+    if (current !== version && waiting === 0) send({ do: 'show' })
+  } catch {
+    version = null
+    say('heardof explore has ended. Start it again on the same port to continue this run.')
+  }
+  setTimeout(poll, POLL_MS)
+}
+
+addEventListener('popstate', () => send({ do: 'show' }))
+showBranches()
+send({ do: 'show' })
+poll()

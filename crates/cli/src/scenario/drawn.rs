@@ -1,0 +1,67 @@
+//! A run as the data of a picture.
+//!
+//! Example: `drawn(model, run, 10..20)` has the rounds that lead to the frames 10 to 19, and the violations in them.
+
+use super::findings::Kind;
+use super::model::Model;
+use super::run::{Report, Run};
+use super::step::{Frame, Round};
+use crate::page::story::{self, End, Field, Mark, Message, Process, State, Step};
+use crate::page::tell::texts;
+use heardof_core::Pid;
+use std::ops::Range;
+
+/// The rounds that lead to these frames.
+pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
+    let (algorithm, Some(first)) = (model.algorithm(), run.frames().first()) else { return story::Run::default() };
+    let (n, shown) = (first.state.now.len(), &run.frames()[frames]);
+    let rounds = || shown.iter().filter_map(|frame| Some((frame, frame.round.as_ref()?)));
+    let process = |p: Pid| {
+        let byzantine = first.state.byzantine.contains(&p);
+        let halted = rounds().find(|(_, round)| !byzantine && !round.sets.active.contains(&p));
+        Process { start: state(first, p), byzantine, end: halted.map(|(_, round)| (round.sets.round, End::Halted)) }
+    };
+    let round = |(frame, round): (&Frame, &Round)| story::Round {
+        number: round.sets.round,
+        name: model.round(round.sets.round).name.clone(),
+        phase: round.sets.round / algorithm.rounds.len(),
+        coordinator: Some(round.coordinator.index()).filter(|p| model.has_coordinator && *p < n),
+        good: false,
+        steps: Pid::all(n).map(|p| step(frame, round, p)).collect(),
+    };
+    // One mark for each round: the labels of several would overlap.
+    let mut marks: Vec<Mark> = vec![];
+    for (frame, finding) in report.findings.iter().filter(|(_, finding)| matches!(finding.kind, Kind::Violation | Kind::Outside)) {
+        let Some(after) = frame.map(|frame| first.state.round + frame) else { continue };
+        let name = finding.function.as_deref().unwrap_or(if finding.kind == Kind::Outside { "too many faults" } else { "no result" });
+        marks.extend(marks.last().is_none_or(|last| last.after < after).then(|| Mark { after, process: None, says: format!("✗ {name}") }));
+    }
+    story::Run {
+        fields: algorithm.fields.iter().map(|field| Field { name: field.name.into(), output: field.output }).collect(),
+        processes: Pid::all(n).map(process).collect(),
+        rounds: rounds().map(round).collect(),
+        marks,
+    }
+}
+
+fn state(frame: &Frame, p: Pid) -> State {
+    texts((!frame.state.byzantine.contains(&p)).then(|| &frame.state.now[p.index()]))
+}
+
+fn step(frame: &Frame, round: &Round, to: Pid) -> Step {
+    let (mailbox, acts) = (&round.mailboxes[to.index()], round.sets.active.contains(&to));
+    let heard =
+        mailbox.iter().map(|(from, message)| Message { from: from.index(), text: message.to_string(), forged: round.is_forged(from, to) });
+    let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
+    let missed = unheard.filter_map(|from| Some(Message { from: from.index(), text: round.sent(from, to)?.to_string(), forged: false }));
+    Step {
+        acts,
+        came_back: false,
+        heard: heard.collect(),
+        missed: missed.collect(),
+        coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),
+        ties: round.scripts[to.index()].clone(),
+        request: round.requests[to.index()].as_ref().map(ToString::to_string),
+        after: state(frame, to),
+    }
+}

@@ -1,0 +1,286 @@
+//! Executes one round of a scenario on a machine.
+//!
+//! The heard-of sets are those of the checker: a correct process that sends nothing counts as heard unless its link is cut, and a faulty
+//! process is heard only where a message is forged. Example: with `lose p1 to p0`, HO(p0) is every running process but p1.
+
+use super::findings::{Finding, Kind, Point, Reached, Values};
+use super::model::{Model, value};
+use super::text::{link_statement, pick_statement};
+use super::{Choices, Link};
+use heardof_core::heard_of::HeardOfData;
+use heardof_core::machine::{Machine, Moment, Stuck};
+use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::signatures::Knowledge;
+use heardof_core::system::SystemData;
+use heardof_core::trace::inadmissible;
+use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Set};
+use std::cell::Cell;
+
+/// A point of a run: the start, or the end of a round.
+#[derive(Clone, Debug)]
+pub struct Frame {
+    /// A process without a next state keeps its state.
+    pub state: SystemData,
+    /// `None` at the start.
+    pub round: Option<Round>,
+    pub values: Values,
+    pub findings: Vec<Finding>,
+}
+
+/// What happened in a round. The lists have one entry for each process.
+#[derive(Clone, Debug)]
+pub struct Round {
+    pub coordinator: Pid,
+    pub sets: HeardOfData,
+    pub requests: Vec<Option<Datum>>,
+    pub outboxes: Vec<Option<Outbox<Datum>>>,
+    pub mailboxes: Vec<Mailbox<Datum>>,
+    /// Whether the process has read its coin.
+    pub tossed: Vec<bool>,
+    /// How the process has resolved ties and choices. It is empty if there was none.
+    pub scripts: Vec<Vec<usize>>,
+    /// A function of some process has no result, so the run ends.
+    pub is_stuck: bool,
+}
+
+/// One result of `update`.
+pub struct Outcome {
+    pub script: Vec<usize>,
+    pub state: Result<Datum, Stuck>,
+}
+
+impl Frame {
+    pub fn is_stuck(&self) -> bool {
+        self.round.as_ref().is_some_and(|round| round.is_stuck)
+    }
+
+    /// Whether it breaks an assumption of the algorithm.
+    pub fn is_outside(&self) -> bool {
+        self.findings.iter().any(|finding| finding.kind == Kind::Outside)
+    }
+}
+
+impl Round {
+    /// What the correct process `from` sends to `to`.
+    pub fn sent(&self, from: Pid, to: Pid) -> Option<&Datum> {
+        self.outboxes[from.index()].as_ref()?.message_to(to)
+    }
+
+    /// Whether `to` receives something else from `from` than a correct process sent.
+    pub fn is_forged(&self, from: Pid, to: Pid) -> bool {
+        self.sets.heard[to.index()].contains(&from) && !self.sets.safe[to.index()].contains(&from)
+    }
+
+    fn moment(&self, machine: &dyn Machine, id: Pid) -> Moment<'_> {
+        let HeardOfData { round, parameters, coins, .. } = &self.sets;
+        let (phase, request) = (Phase::new(round / machine.algorithm().rounds.len()), self.requests[id.index()].as_ref());
+        let (n, coordinator, coin) = (coins.len(), self.coordinator, coins[id.index()]);
+        Moment { id, n, round: *round, phase, coordinator, parameters, coin, request, drew: Cell::new(false) }
+    }
+
+    /// The results of `update` at `p` for every way to resolve ties and choices, in the order of their scripts.
+    pub fn outcomes<'a>(&'a self, machine: &'a dyn Machine, before: &'a SystemData, p: Pid) -> impl Iterator<Item = Outcome> + 'a {
+        let (place, mut next) = (self.sets.round % machine.algorithm().rounds.len(), Some(vec![]));
+        std::iter::from_fn(move || {
+            let tape = Tape::new(next.take()?);
+            let mailbox = self.mailboxes[p.index()].clone().with_ties(tape.clone());
+            let state = machine.update(place, &before.now[p.index()], &mailbox, &self.moment(machine, p));
+            next = tape.next_script();
+            Some(Outcome { script: tape.script(), state })
+        })
+    }
+}
+
+/// The frame after one more round. A choice that does not apply is reported and left out, so the result is always a step of the machine.
+pub fn step(model: &Model<'_>, machine: &dyn Machine, previous: &Frame, choices: &Choices) -> Frame {
+    let (before, n) = (&previous.state, previous.state.now.len());
+    model.evaluated.update(|rounds| rounds + 1);
+    let sets = HeardOfData {
+        heard: vec![Set::new(); n],
+        safe: vec![Set::new(); n],
+        coins: Pid::all(n).map(|p| choices.coins.contains(&p)).collect(),
+        active: Set::new(),
+        byzantine: before.byzantine.clone(),
+        round: before.round,
+        kernel_before: before.kernel.clone(),
+        parameters: before.parameters.clone(),
+    };
+    let (requests, outboxes, mailboxes) = (vec![None; n], vec![None; n], vec![Mailbox::default(); n]);
+    let (tossed, scripts) = (vec![false; n], vec![vec![]; n]);
+    let round = Round { coordinator: Pid::new(0), sets, requests, outboxes, mailboxes, tossed, scripts, is_stuck: false };
+    let mut step = Step { model, machine, before, choices, round, findings: vec![] };
+    let now = step.execute();
+    let Step { round, mut findings, .. } = step;
+    let kernel = before.kernel.filter(|q| round.sets.active.all(|p| round.sets.heard[p.index()].contains(q)));
+    let state = SystemData { now, round: before.round + 1, kernel, ..before.clone() };
+    let reached = Reached::Round { before, heard: &round.sets, earlier: previous.round.as_ref().map(|earlier| &earlier.sets) };
+    let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }.judge(machine, &choices.expected);
+    findings.extend(judged);
+    findings.sort_by_key(|finding| finding.kind);
+    Frame { state, round: Some(round), values, findings }
+}
+
+struct Step<'a> {
+    model: &'a Model<'a>,
+    machine: &'a dyn Machine,
+    before: &'a SystemData,
+    choices: &'a Choices,
+    round: Round,
+    findings: Vec<Finding>,
+}
+
+impl Step<'_> {
+    fn n(&self) -> usize {
+        self.before.now.len()
+    }
+
+    fn place(&self) -> usize {
+        self.before.round % self.machine.algorithm().rounds.len()
+    }
+
+    /// The result of a function of the algorithm. Without one, the round is stuck.
+    fn unless_stuck<T>(&mut self, what: std::fmt::Arguments<'_>, result: Result<T, Stuck>) -> Option<T> {
+        self.round.is_stuck |= result.is_err();
+        result.map_err(|why| self.findings.push(Finding::stuck(what, &why))).ok()
+    }
+
+    fn note(&mut self, statement: impl std::fmt::Display, why: impl std::fmt::Display) {
+        self.findings.push(Finding::new(Kind::Note, format!("`{statement}` has no effect: {why}")));
+    }
+
+    /// Returns the next states.
+    fn execute(&mut self) -> Vec<Datum> {
+        let (machine, before) = (self.machine, self.before);
+        let coordinator = machine.coordinator(Phase::new(before.round / machine.algorithm().rounds.len()), self.n(), &before.parameters);
+        self.round.coordinator = self.unless_stuck(format_args!("`coordinator`"), coordinator).unwrap_or(Pid::new(0));
+        let faults = self.unless_stuck(format_args!("`faults`"), machine.faults(&before.parameters)).unwrap_or(Faults::Benign);
+        for p in Pid::all(self.n()).filter(|p| !before.byzantine.contains(p)) {
+            if self.unless_stuck(format_args!("`halted` of {p}"), machine.halted(&before.now[p.index()])) == Some(false) {
+                self.round.sets.active.insert(p);
+            }
+        }
+        self.read_requests();
+        let active = self.round.sets.active.clone();
+        active.iter().for_each(|p| self.send(*p));
+        active.iter().for_each(|p| self.deliver(*p, faults));
+        let mut now = before.now.clone();
+        // Without all messages, the results of `update` would mean nothing.
+        if !self.round.is_stuck {
+            for p in active.iter().copied() {
+                now[p.index()] = self.update(p).unwrap_or_else(|| before.now[p.index()].clone());
+            }
+            self.report_unused();
+        }
+        now
+    }
+
+    fn read_requests(&mut self) {
+        for (p, text) in &self.choices.requests {
+            let is_read = self.model.reads_request(self.before.round);
+            let request =
+                if is_read { value(text, &self.model.algorithm().request, self.n()) } else { Err("the round reads no request".into()) };
+            match request {
+                Ok(request) => self.round.requests[p.index()] = Some(request),
+                Err(why) => self.findings.push(Finding::inapplicable(format_args!("request {p} = {text}"), why)),
+            }
+        }
+    }
+
+    fn send(&mut self, p: Pid) {
+        let at = self.round.moment(self.machine, p);
+        let (outbox, tossed) = (self.machine.send(self.place(), &self.before.now[p.index()], &at), at.drew.get());
+        self.round.tossed[p.index()] = tossed;
+        self.round.outboxes[p.index()] = self.unless_stuck(format_args!("`send` of {p}"), outbox);
+    }
+
+    /// Fills the mailbox and the heard-of sets of `to`.
+    fn deliver(&mut self, to: Pid, faults: Faults) {
+        for from in Pid::all(self.n()) {
+            let forged = match self.choices.links.get(&(from, to)) {
+                Some(Link::Lost | Link::Cut) => continue,
+                Some(link @ Link::Forged(text)) => {
+                    let inapplicable = |why| Finding::inapplicable(link_statement(from, &[to], link), why);
+                    self.forgery(from, text, faults).map_err(|why| self.findings.push(inapplicable(why))).ok()
+                }
+                None => None,
+            };
+            let sent = self.round.sent(from, to).cloned();
+            let is_safe = self.round.sets.active.contains(&from) && (forged.is_none() || forged == sent);
+            if is_safe {
+                self.round.sets.safe[to.index()].insert(from);
+            }
+            if is_safe || forged.is_some() {
+                self.round.sets.heard[to.index()].insert(from);
+            }
+            if let Some(message) = forged.or(sent) {
+                self.round.mailboxes[to.index()].deliver(from, message);
+            }
+        }
+        let altered = Pid::all(self.n()).filter(|from| self.round.is_forged(*from, to)).count();
+        if let Faults::Value { at_most } = faults
+            && altered > at_most
+        {
+            let text = format!("{to} receives {altered} altered messages, and the algorithm tolerates {at_most}");
+            self.findings.push(Finding::new(Kind::Outside, text));
+        }
+    }
+
+    /// The message `text`, if the adversary can send it in the name of `from`.
+    fn forgery(&self, from: Pid, text: &str, faults: Faults) -> Result<Datum, String> {
+        let (algorithm, before) = (self.model.algorithm(), self.before);
+        let f = match faults {
+            Faults::Byzantine { at_most } if before.byzantine.contains(&from) => at_most,
+            Faults::Value { .. } if self.round.sets.active.contains(&from) => 0,
+            Faults::Value { .. } => return Err(format!("{from} has halted")),
+            Faults::Byzantine { .. } => return Err(format!("{from} is not faulty")),
+            Faults::Benign => return Err("the algorithm assumes that no message is forged".into()),
+        };
+        let sort = &algorithm.rounds[self.place()].message;
+        let message = value(text, sort, self.n())?;
+        let refusal = inadmissible(&message, sort, self.n(), &Knowledge::new(&algorithm.state, &before.now, &before.byzantine, f));
+        refusal.map_or(Ok(message), |expected| Err(format!("the model expects {expected}")))
+    }
+
+    fn update(&mut self, p: Pid) -> Option<Datum> {
+        let (machine, state, at) = (self.machine, &self.before.now[p.index()], self.round.moment(self.machine, p));
+        let tape = Tape::clamped(self.choices.picks.get(&p).cloned().unwrap_or_default());
+        let mailbox = &self.round.mailboxes[p.index()];
+        // A file may have a native `ready`, which no state depends on.
+        let ready = machine.ready(self.place(), state, mailbox, &at).err().filter(|why| !matches!(why, Stuck::Native(_)));
+        let after = machine.update(self.place(), state, &mailbox.clone().with_ties(tape.clone()), &at);
+        let tossed = at.drew.get();
+        self.round.tossed[p.index()] |= tossed;
+        self.round.scripts[p.index()] = tape.script();
+        self.unless_stuck(format_args!("`ready` of {p}"), ready.map_or(Ok(()), Err))?;
+        self.unless_stuck(format_args!("`update` of {p}"), after)
+    }
+
+    /// Reports the choices that the round has not consumed.
+    fn report_unused(&mut self) {
+        let (choices, active) = (self.choices, self.round.sets.active.clone());
+        for ((from, to), link) in &choices.links {
+            match link {
+                Link::Lost if self.round.sent(*from, *to).is_none() => {
+                    self.note(link_statement(*from, &[*to], link), format_args!("{from} sends {to} nothing"));
+                }
+                Link::Lost | Link::Forged(_) if !active.contains(to) => {
+                    self.note(link_statement(*from, &[*to], link), format_args!("{to} takes no step"));
+                }
+                _ => {}
+            }
+        }
+        for p in &choices.coins {
+            if !self.model.reads_coin(self.before.round) {
+                self.findings.push(Finding::inapplicable(format_args!("coin {p} = true"), "the round reads no coin"));
+            } else if !self.round.tossed[p.index()] && !self.model.predicates_read_coins {
+                self.note(format_args!("coin {p} = true"), format_args!("{p} does not read its coin"));
+            }
+        }
+        for (p, text) in choices.requests.iter().filter(|(p, _)| !active.contains(p)) {
+            self.note(format_args!("request {p} = {text}"), format_args!("{p} takes no step"));
+        }
+        for (p, script) in choices.picks.iter().filter(|(p, script)| !self.round.scripts[p.index()].starts_with(script)) {
+            self.findings.push(Finding::inapplicable(pick_statement(*p, script), format_args!("{p} has no such choice")));
+        }
+    }
+}
