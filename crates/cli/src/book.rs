@@ -17,6 +17,8 @@ chapters! {
     OneThirdRule = "../../../docs/book/src/one-third-rule.md";
     Check = "../../../docs/book/src/check.md";
     Counterexample = "../../../docs/book/src/counterexample.md";
+    Explore = "../../../docs/book/src/explore.md";
+    Scenarios = "../../../docs/book/src/scenarios.md";
     Evidence = "../../../docs/book/src/evidence.md";
     Pictures = "../../../docs/book/src/pictures.md";
     Mutants = "../../../docs/book/src/mutants.md";

@@ -14,7 +14,7 @@ const STORE: [&str; 3] = [
 const STARTED: &str = "crates/store/tests/service/ starts three of them, and speaks to them";
 
 /// What is shown and not run here, and why. What is neither run nor in this list is a failure, and so is an entry that nothing shows.
-const SKIPPED: [(&str, &str); 15] = [
+const SKIPPED: [(&str, &str); 16] = [
     (STORE[0], STARTED),
     (STORE[1], STARTED),
     (STORE[2], STARTED),
@@ -26,6 +26,7 @@ const SKIPPED: [(&str, &str); 15] = [
     ("heardof-store --certify certificates --config heardof-store.toml", STARTED),
     ("heardof-store --certificates certificates --config heardof-store.toml --id 1", STARTED),
     ("redis-cli --tls --cacert certificates/ca.pem -p 6381 get greeting", STARTED),
+    ("heardof explore raft", "it serves until it is interrupted; tests/program/explore starts it, and uses its page"),
     ("cargo test", "this test is part of it"),
     ("cargo run --profile production -p heardof-log --example workload", "it measures, and its build takes minutes"),
     ("cargo run --release --manifest-path benches/peers/Cargo.toml", "it measures for minutes, and needs an idle machine"),

@@ -35,7 +35,9 @@ impl<'a> Session<'a> {
 
     /// Runs the commands of a block, or writes the file that it is.
     pub fn run(&mut self, block: &Block) {
-        if let Some(name) = block.info().iter().skip(1).find(|word| [".toml", ".smt2", ".rs"].iter().any(|end| word.ends_with(end))) {
+        if let Some(name) =
+            block.info().iter().skip(1).find(|word| [".toml", ".smt2", ".rs", ".scenario"].iter().any(|end| word.ends_with(end)))
+        {
             let text = with_free_ports(&block.text().join("\n"));
             fs::write(self.folder.join(name), text).expect("the folder is writable");
         }

@@ -144,7 +144,8 @@ fn a_faulty_member_forges_only_what_it_can_sign() {
     expect(&here, "explore tendermint run.scenario --record .", 0, "passes");
     expect(&here, "replay p0.trace p1.trace p2.trace", 0, "p3 has no trace and counts as faulty");
     expect(&here, "explore tendermint p0.trace p1.trace p2.trace --save again.scenario", 0, "passes");
-    assert_eq!(std::fs::read_to_string(here.join("again.scenario")).ok(), Some(saved(&mut server)));
+    // The recordings lack the input of the faulty member.
+    assert_eq!(std::fs::read_to_string(here.join("again.scenario")).ok(), Some(saved(&mut server).replace("p3 = 3", "p3 = 0")));
     shows(&mut server, json!({ "do": "faulty", "p": 2 }), "tolerates 1 faulty");
 }
 

@@ -45,7 +45,7 @@ fn a_counterexample_to_induction_starts_in_its_state() {
 #[test]
 fn a_recording_of_real_processes_opens_with_its_decisions() {
     let here = prepared("recording");
-    expect(&here, "cluster last_voting -n 3 --transport tcp --kill 0@0ms --record traces", 0, "an execution of the model");
+    expect(&here, "cluster last_voting -n 3 --transport tcp --kill 0@0ms --keep traces", 0, "an execution of the model");
     let traces = std::fs::read_dir(here.join("traces")).expect("the folder exists").map(|file| file.expect("it is readable").path());
     let traces: Vec<String> = traces
         .filter(|path| path.extension().is_some_and(|it| it == "trace"))
@@ -78,7 +78,7 @@ fn the_itf_crate_reads_an_exported_run() {
     // In Figure 8, p0 commits its entry of term 0, and the entry of term 1 replaces it.
     let json = |state: usize, name: &str| serde_json::to_value(value(state, name)).expect("JSON");
     assert_eq!(itf::from_value::<BTreeMap<u64, u64>>(json(19, "commit")).expect("numbers"), BTreeMap::from([(0, 1), (1, 0), (2, 0)]));
-    let term = |state| itf::from_value::<BTreeMap<u64, Vec<BTreeMap<String, u64>>>>(json(state, "log")).expect("logs")[&0][0]["term"];
+    let term = |state| itf::from_value::<u64>(json(state, "log")["#map"][0][1][0]["term"].clone()).expect("a number");
     assert_eq!([term(22), term(23)], [0, 1]);
     for algorithm in ["tendermint", "or_set", "abd", "eig_byz", "ben_or", "sampler.rs"] {
         assert_eq!(read(&format!("{algorithm} --rounds 4")).len(), 5, "{algorithm}");
