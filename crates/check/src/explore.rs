@@ -148,7 +148,7 @@ pub fn explore(
     explored.firsts.clone_from(&firsts);
     stepper.canonical(&mut row).map_err(|why| Halt::Function("coordinator", why))?;
     judge.begin(stepper.set.facts, &firsts, stepper.set.fault.byzantine);
-    for spec in judge.due(0, |k| *k == SpecKind::Initial && stepper.origin.is_none()) {
+    for spec in judge.due(0, |k| *k == SpecKind::Initial && stepper.set.origin.is_none()) {
         if !judge.holds(stepper, spec, &row, &firsts).map_err(|why| Halt::Spec(spec, why))? {
             return Ok(None);
         }

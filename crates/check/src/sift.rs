@@ -63,6 +63,7 @@ pub fn sift_monitored(machine: &dyn Machine, options: &Options, monitor: Monitor
             fault: &fault,
             bounds: &bounds,
             requests: &requests,
+            origin: None,
         };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(&text);

@@ -62,6 +62,8 @@ pub struct Setting<'m> {
     pub bounds: &'m Bounds,
     /// What the application may ask a process for; nothing where no process looks at that.
     pub requests: &'m [Datum],
+    /// The state in which runs start; `None`: in the initial states of their inputs.
+    pub origin: Option<&'m SystemData>,
 }
 
 /// A stuck step: where and why.
@@ -81,8 +83,6 @@ pub struct Stepper<'m> {
     pub rounds: usize,
     /// If the round number is not stored: the phases after which it starts again from zero.
     pub period: usize,
-    /// The state in which runs start; `None`: in the initial states of their inputs.
-    pub(crate) origin: Option<&'m SystemData>,
     /// What stops a step that takes long.
     pub(crate) signals: Signals<'m>,
     /// Local states.
@@ -117,7 +117,6 @@ impl<'m> Stepper<'m> {
             set,
             rounds,
             period: 1,
-            origin: None,
             signals: Signals::default(),
             locals: Interner::default(),
             messages: Interner::default(),
@@ -243,17 +242,17 @@ impl<'m> Stepper<'m> {
         let (n, facts) = (self.set.n, self.set.facts);
         let (mut row, mut firsts) = (vec![0; self.width()], vec![]);
         for p in 0..n {
-            let (first, now) = match self.origin {
+            let (first, now) = match self.set.origin {
                 Some(state) => (self.locals.number(state.first[p].clone()), self.locals.number(state.now[p].clone())),
                 None => self.init(Pid::new(p), &inputs[p]).map(|local| (local, local))?,
             };
             firsts.push(first);
             row[p] = self.proc(first, now);
         }
-        let round = self.origin.map_or(0, |state| state.round);
+        let round = self.set.origin.map_or(0, |state| state.round);
         row[n] = if facts.uses_round { round } else { round % (self.rounds * self.period) } as u32;
         if facts.uses_kernel {
-            row[n + 1] = self.origin.map_or((1 << n) - 1, |state| state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index()));
+            row[n + 1] = self.set.origin.map_or((1 << n) - 1, |state| state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index()));
         }
         Ok((row, firsts))
     }

@@ -87,7 +87,7 @@ impl<'w, 'm> Walker<'w, 'm> {
     ) -> Self {
         let wanted = |kind: &SpecKind| *kind == SpecKind::Property || (!goals_only && matches!(kind, SpecKind::Invariant(_)));
         let due = (0..stepper.rounds).map(|k| (judge.together(k, judge.due(k, wanted)), judge.step_properties(k, !goals_only))).collect();
-        let past = stepper.origin.map_or(0, |state| state.round);
+        let past = stepper.set.origin.map_or(0, |state| state.round);
         let (horizon, adversary) = (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));
         Walker { stepper, judge, rules, meter, horizon, goals_only, due, adversary, walks: 0, depth: 0 }
     }

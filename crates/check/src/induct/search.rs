@@ -90,7 +90,7 @@ pub(super) fn search(
     let a = machine.algorithm();
     let Task { n, parameters, phase, fault, requests, .. } = task;
     let bounds = &Bounds { n: *n, values: task.values, phases: task.phases, nat: *n };
-    let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, bounds, requests };
+    let set = Setting { machine, text, facts, n: *n, parameters, phases: phase + 1, fault, bounds, requests, origin: None };
     let mut stepper = Stepper::new(set);
     stepper.signals = signals;
     let mut judge = Judge::new(text);

@@ -160,6 +160,7 @@ mod tests {
             fault: &fault,
             bounds: &crate::Options::default().bounds(3, 2),
             requests: &[],
+            origin: None,
         };
         let mut stepper = Stepper::new(set);
         let rules = phases(&machine).expect("its predicates are over one round");

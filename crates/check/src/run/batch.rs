@@ -195,7 +195,8 @@ impl<'a> Batch<'a> {
     pub(super) fn worker<'b>(&'b self, size: &'b Size, facts: &'b Facts) -> Result<Worker<'b>, CheckError> {
         let Size { n, parameters, phases: explored, fault, bounds, requests } = size;
         let (machine, text) = (self.machine, self.text);
-        let mut stepper = Stepper::new(Setting { machine, text, facts, n: *n, parameters, phases: *explored, fault, bounds, requests });
+        let mut stepper =
+            Stepper::new(Setting { machine, text, facts, n: *n, parameters, phases: *explored, fault, bounds, requests, origin: None });
         (stepper.signals, stepper.period) = (self.signals, self.period);
         Ok(Worker { stepper, judge: Judge::new(text), phases: phases(text)? })
     }

@@ -64,7 +64,7 @@ pub fn search_from(
     let size = Size { n, parameters: state.parameters.clone(), phases: bounds.phases, fault, bounds, requests };
     let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
     let Worker { mut stepper, mut judge, phases: rules } = batch.worker(&size, &facts)?;
-    stepper.origin = Some(state);
+    stepper.set.origin = Some(state);
     let depth = phases.max(1) * a.rounds.len() - place;
     let explored = match method {
         Method::Exhaustive => {

@@ -22,7 +22,7 @@ fn stuck(why: Stuck) -> CheckError {
 
 /// The number of the round after `run`.
 fn next_number(stepper: &Stepper<'_>, run: &Counterexample) -> usize {
-    stepper.origin.map_or(0, |state| state.round) + run.rounds.len()
+    stepper.set.origin.map_or(0, |state| state.round) + run.rounds.len()
 }
 
 /// Walks concretely along canonical rows, from the inputs.
@@ -41,7 +41,7 @@ fn walk(
         n,
         parameters: stepper.set.parameters.clone(),
         inputs: explored.inputs.clone(),
-        initially: stepper.origin.map_or(&before, |state| &state.first).clone(),
+        initially: stepper.set.origin.map_or(&before, |state| &state.first).clone(),
         before,
         rounds: vec![],
         byzantine: set_of(stepper.set.fault.byzantine),

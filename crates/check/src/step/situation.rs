@@ -293,6 +293,7 @@ mod tests {
             fault: &fault,
             bounds,
             requests: &[],
+            origin: None,
         };
         let mut stepper = Stepper::new(set);
         stepper.situations.limit = limit.unwrap_or(stepper.situations.limit);

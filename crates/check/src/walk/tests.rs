@@ -57,6 +57,7 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
             fault,
             bounds: &size.bounds,
             requests,
+            origin: None,
         };
         let (mut stepper, mut adversary) = (Stepper::new(set), Adversary::new(n, boundaries(&text, n)));
         let rounds = size.phases * rules.len();

@@ -49,7 +49,10 @@ pub fn search(machine: &dyn Machine, state: &SystemData, bounds: Bounds) -> Resu
         })
     };
     let (start, mut covered, mut walked) = (now(), 0, 0);
-    let within = format!("Requests and forged messages take {}.", counted(bounds.values, "value"));
+    let within = format!(
+        "The inputs and the faulty members stay those of this run; requests and forged messages take {}.",
+        counted(bounds.values, "value")
+    );
     for phases in 1..=MAX_PHASES {
         let onward = match attempt((Method::Exhaustive, phases), (bounds.time / 2).saturating_sub(start.elapsed())) {
             Ok(Some(onward)) => onward,

@@ -167,7 +167,11 @@ fn with_inputs(model: &Model<'_>, n: usize, parameters: &Datum) -> Option<Setup>
     };
     let is_assumed = |setup: &Setup| start(model, setup).is_ok_and(|frame| !frame.is_outside());
     let different = setup((0..n).collect());
-    let found = std::iter::once(different.clone()).chain((0..DRAWS).map(&mut draw).map(setup)).find(is_assumed);
+    // `#[initial]` may also ask for as many faulty members as the algorithm tolerates.
+    let tolerated = if let Ok(Faults::Byzantine { at_most }) = model.plain().faults(parameters) { at_most.min(n - 1) } else { 0 };
+    let candidates: Vec<Setup> = std::iter::once(different.clone()).chain((0..DRAWS).map(&mut draw).map(setup)).collect();
+    let with_faulty = candidates.iter().map(|setup| Setup { faulty: Pid::all(n).skip(n - tolerated).collect(), ..setup.clone() });
+    let found = candidates.iter().cloned().chain(with_faulty).find(is_assumed);
     // The page then says what is wrong with these inputs, and the user chooses others.
     Some(found.unwrap_or(different))
 }

@@ -20,6 +20,7 @@ fn a_counterexample_of_the_checker_fails_as_a_scenario() {
     for (algorithm, bounds, statement) in [
         ("otr_half", "-n 3", "lose "),
         ("ben_or_two_votes", "-n 3", "coin "),
+        ("ibft_small_quorum", "-n 5 --phases 1", "forge "),
         ("streak.rs", "-n 2 --phases 3", "coordinator p0 in phase 1"),
         ("sampler.rs", "-n 1 --phases 1 --param credit=0", "lose p0 to p0"),
     ] {

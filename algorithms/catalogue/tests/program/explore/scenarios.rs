@@ -119,3 +119,16 @@ fn encodings_are_read_or_named() {
         expect(&here, "replay s.scenario raft.rs", exit, part);
     }
 }
+
+#[test]
+fn altered_messages_are_received_up_to_the_bound_of_the_algorithm() {
+    let here = prepared("altered");
+    let inputs: String = (0..7).map(|p| format!("input p{p} = {}\n", p + 1)).collect();
+    let start = format!("heardof scenario 1\nalgorithm ate\nprocesses 7\nparameter alpha = 1\nparameter e = 6\nparameter t = 6\n{inputs}");
+    // Of values that are equally frequent, a process takes the smallest.
+    let once = format!("{start}phase 0 Exchange\nforge p6 to p0 = 0\nexpect p0.x = 0\nexpect p1.x = 1\n");
+    write(&here, "s.scenario", &once);
+    expect(&here, "replay s.scenario", 0, "passes");
+    write(&here, "s.scenario", once + "forge p5 to p0 = 0");
+    expect(&here, "replay s.scenario", 3, "p0 receives 2 altered messages, and the algorithm tolerates 1");
+}
