@@ -19,6 +19,7 @@ mod threshold;
 mod vocabulary;
 
 pub(crate) use operand::BODY;
+pub(crate) use vocabulary::halted;
 
 use crate::rust::{self, mentions};
 use heardof_core::Sort;

@@ -104,20 +104,19 @@ impl Search<'_> {
         }
         while self.work() < limit && self.budget.goes_on(|| format!("{name}: lemmas")) {
             let clause = self.grammar.separate(&rows, &self.allowed[round], MAX_COST, &mut self.work)?;
-            if !(self.is_useful)(&clause) {
-                self.grammar.banned.push(clause);
-                continue;
-            }
             let fails = |instance: &mut Instance<'_>| match instance.ask(Stage::Through(round), &[], side, Question::Clause(&clause, side))
             {
                 Outcome::Fails => Some(instance.rows(side)),
                 Outcome::Follows(_) | Outcome::Unknown => None,
             };
-            let Some(step) = self.instances.iter_mut().find_map(fails) else {
-                self.valid[round].push(clause.clone());
-                return Some(clause);
-            };
-            self.allowed[round].extend(step);
+            match self.instances.iter_mut().find_map(fails) {
+                Some(step) => _ = self.allowed[round].extend(step),
+                None if (self.is_useful)(&clause) => {
+                    self.valid[round].push(clause.clone());
+                    return Some(clause);
+                }
+                None => self.grammar.banned.push(clause),
+            }
         }
         None
     }

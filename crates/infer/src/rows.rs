@@ -69,8 +69,9 @@ pub(crate) struct Grammar {
     /// The atoms that say that the key is in a collection. A clause with the key has the negation of one, besides its other literals.
     pub guards: Vec<usize>,
     pub max_literals: usize,
-    /// No clause contains all literals of one of these.
+    /// No clause contains all literals of one of these, unless it has a further one that is exempt.
     pub banned: Vec<Vec<Literal>>,
+    pub exempt: Vec<Literal>,
 }
 
 impl Grammar {
@@ -80,7 +81,8 @@ impl Grammar {
         if self.is_banned(clause) { None } else { cost }
     }
     pub fn is_banned(&self, clause: &[Literal]) -> bool {
-        self.banned.iter().any(|banned| banned.iter().all(|literal| clause.contains(literal)))
+        let is_exempt = |banned: &[Literal]| self.exempt.iter().any(|literal| clause.contains(literal) && !banned.contains(literal));
+        self.banned.iter().any(|banned| banned.iter().all(|literal| clause.contains(literal)) && !is_exempt(banned))
     }
 
     /// The cheapest clause below the cost `bound` that one of `rows` violates and no allowed row does. Adds its branches to `work`.
@@ -221,7 +223,7 @@ mod tests {
         for _ in 0..400 {
             let costs = (0..ATOMS).map(|_| [(); 2].map(|()| (next(6) > 0).then(|| 10 + next(10) as u32))).collect();
             let keyed = (0..ATOMS).map(|atom| atom < 3).collect();
-            let grammar = Grammar { costs, keyed, guards: vec![0], max_literals: 3, banned: vec![] };
+            let grammar = Grammar { costs, keyed, guards: vec![0], max_literals: 3, banned: vec![], exempt: vec![] };
             let mut allowed = Allowed::default();
             allowed.extend((0..next(60)).map(|_| row(next(128))).collect());
             let targets = [row(next(128)), row(next(128))];

@@ -12,6 +12,7 @@ mod minimal;
 use crate::atoms::{Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
 use crate::rows::{Allowed, Grammar, Literal, Row};
+use crate::rust::mentions;
 use crate::system::System;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::term::Term;
@@ -95,6 +96,8 @@ pub(crate) struct Search<'a> {
     counting: BTreeSet<usize>,
     /// The items in the proofs of the conditions so far.
     established: BTreeSet<Item>,
+    /// The clauses that were offered in place of banned ones.
+    offered: BTreeSet<ClauseId>,
     /// How often a support was computed or lost.
     revisions: u64,
     /// The work outside of the instances.
@@ -123,6 +126,7 @@ impl<'a> Search<'a> {
             counting,
             established,
             is_sampled: false,
+            offered: BTreeSet::new(),
             revisions: 0,
             work: 0,
         };
@@ -167,8 +171,19 @@ impl<'a> Search<'a> {
         self.established.clear();
         is_added
     }
-    /// Excludes a clause, and all that contain it.
+    /// Excludes a clause, and all that contain it. The same clause for the processes that have not halted is offered instead: these take
+    /// part in every round, which makes it much easier to prove.
     pub fn ban(&mut self, clause: ClauseId) {
+        let mut weaker = self.clauses[clause].clone();
+        let is_about = |process| weaker.iter().any(|literal| mentions(&self.system.atoms[literal.atom].texts[1], process));
+        let is_new = |halted: &Literal| weaker.iter().all(|literal| literal.atom != halted.atom);
+        let halted = self.system.halted.iter().filter(|(process, halted)| is_about(process) && is_new(halted));
+        weaker.extend(halted.map(|(_, halted)| *halted).collect::<Vec<_>>());
+        weaker.sort_unstable();
+        if weaker.len() > self.clauses[clause].len() {
+            self.offered.insert(self.clauses.len());
+            self.clauses.push(weaker);
+        }
         self.banned.push(self.clauses[clause].clone());
         self.established.clear();
         self.use_level(self.level);
@@ -336,7 +351,7 @@ impl<'a> Search<'a> {
             let cost = match self.grammars[usize::from(!may_count)].cost(&self.clauses[clause]) {
                 _ if !may_count && self.counts(clause) || !rows.iter().any(|row| row.violates(&self.clauses[clause])) => continue,
                 _ if goal == Goal::After(round, clause) => 0,
-                _ if is_used(round) => self.cost(clause) / 4,
+                _ if is_used(round) || self.offered.contains(&clause) => self.cost(clause) / 4,
                 Some(cost) if (0..rounds).any(is_used) => cost / 2,
                 Some(cost) => cost,
                 None => continue,

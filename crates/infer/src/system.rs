@@ -2,7 +2,7 @@
 //!
 //! An atom is dropped if it is ill typed, may be undefined, relates numbers of different dimensions, or has the formula of an earlier one.
 
-use crate::atoms::{Atom, Span, Tier, atoms};
+use crate::atoms::{Atom, Span, Tier, atoms, halted};
 use crate::finite::{Dimensions, Instance, Size};
 use crate::rows::{Grammar, Literal};
 use crate::rust;
@@ -22,6 +22,8 @@ pub(crate) struct System {
     pub open: Open,
     pub atoms: Vec<Atom>,
     pub dimensions: Dimensions,
+    /// That i has halted, and that j has, as far as these are atoms.
+    pub halted: Vec<(&'static str, Literal)>,
     /// That some number among the parameters is not 0, for each of them.
     nonzero: Vec<Term>,
 }
@@ -38,8 +40,8 @@ impl System {
             atoms.truncate(MAX_ATOMS);
         }
         let texts: Vec<String> = atoms.iter().map(Atom::closed).collect();
-        let typed = atoms.into_iter().zip(functions(algorithm, &texts, span));
-        let (atoms, functions): (Vec<Atom>, Vec<SpecText>) = typed.filter_map(|(atom, function)| Some((atom, function?))).unzip();
+        let read = atoms.into_iter().zip(functions(algorithm, &texts, span));
+        let (atoms, functions): (Vec<Atom>, Vec<SpecText>) = read.filter_map(|(atom, function)| Some((atom, function?))).unzip();
         let mut open = open(&with(algorithm, &functions), atoms.len())?;
         let dimensions = Dimensions::of(&open);
         let mut seen = BTreeSet::new();
@@ -55,7 +57,12 @@ impl System {
         let terms = &mut open.terms;
         let nonzero = numbers.into_iter().map(|fun| (terms.int(0), terms.constant(fun))).collect::<Vec<_>>();
         let nonzero = nonzero.into_iter().map(|(zero, number)| terms.lt(zero, number)).collect();
-        Ok(System { open, atoms, dimensions, nonzero })
+        let has_halted = |process| {
+            let atom = halted(&typed, process).and_then(|text| atoms.iter().position(|atom| atom.texts[1] == text))?;
+            Some((process, Literal { atom, positive: true }))
+        };
+        let halted = ["i", "j"].into_iter().filter_map(has_halted).collect();
+        Ok(System { open, atoms, dimensions, halted, nonzero })
     }
 
     /// The small systems in ascending order: up to five processes, and the first larger ones in which a further parameter, such as the
@@ -88,6 +95,7 @@ impl System {
             guards: (0..self.atoms.len()).filter(|atom| self.atoms[*atom].binder.is_some()).collect(),
             max_literals: if tier == Tier::Extended { 5 } else { 4 },
             banned: banned.to_vec(),
+            exempt: self.halted.iter().map(|(_, literal)| *literal).collect(),
         }
     }
 }

@@ -6,7 +6,7 @@ use super::operand::{Operand, Root, parts};
 use super::sorts::Sorts;
 use crate::rust;
 use heardof_core::Sort;
-use heardof_core::typed::{Constructor, Effects, Expr, Function, Node, PhaseOp, Ty, Typed};
+use heardof_core::typed::{Constructor, Effects, Expr, Function, Node, OptionOp, PhaseOp, Ty, Typed};
 
 /// The operands in the order of preference: of two atoms with the same formula the first is kept.
 pub(super) fn operands(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
@@ -85,13 +85,21 @@ fn is_access(e: &Expr) -> bool {
 
 /// Whether `init` evidently sets a field without regard to the input.
 fn is_constant_at_first(typed: &Typed, field: &str) -> bool {
-    let Ok(mut body) = typed.init.body.as_ref() else { return false };
-    while let Node::Block(items) = &body.node
-        && let Some(last) = items.last()
-    {
-        body = last;
-    }
+    let Ok(body) = typed.init.body.as_ref().map(result) else { return false };
     let Node::Construct(Constructor::Struct(_), fields, _) = &body.node else { return false };
     let is_local = |e: &Expr| e.variable().is_some() && e.ty != Ty::Context;
     fields.iter().any(|(member, value)| member.name == field && !value.any(&is_local))
+}
+
+/// That `process` has halted, as the text of an atom, if `halted` tests one field.
+pub(crate) fn halted(typed: &Typed, process: &str) -> Option<String> {
+    let body = result(typed.halted.as_ref()?.body.as_ref().ok()?);
+    let (field, test) = body.call_of(OptionOp::IsSome).map_or((body, ""), |operands| (&operands[0], ".is_some()"));
+    let Node::Field(_, member) = &field.node else { return None };
+    Some(format!("s[{process}].{}{test}", rust::member(&member.name)))
+}
+
+/// The expression that gives a block its value.
+fn result(e: &Expr) -> &Expr {
+    if let Node::Block(items) = &e.node { items.last().map_or(e, result) } else { e }
 }
