@@ -42,7 +42,7 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("check", &["heardof-core", "heardof-parallel"]),
     ("logic", &[]),
     ("prove", &["heardof-core", "heardof-logic", "heardof-parallel"]),
-    ("infer", &["heardof-core", "heardof-check", "heardof-prove"]),
+    ("infer", &["heardof-core", "heardof-check", "heardof-logic", "heardof-prove", "heardof-syntax"]),
     ("certify", &[]),
     (
         "campaign",

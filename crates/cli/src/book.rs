@@ -24,6 +24,7 @@ chapters! {
     Mutants = "../../../docs/book/src/mutants.md";
     Speed = "../../../docs/book/src/speed.md";
     Prove = "../../../docs/book/src/prove.md";
+    Infer = "../../../docs/book/src/infer.md";
     WhenAProofFails = "../../../docs/book/src/when-a-proof-fails.md";
     Raft = "../../../docs/book/src/raft.md";
     Simulate = "../../../docs/book/src/simulate.md";

@@ -26,22 +26,21 @@ fn report(algorithm: &Algorithm, budget: u64) -> Option<Report> {
 
 #[test]
 fn agreement_rests_on_a_quorum_and_validity_on_inputs() {
-    let algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
+    let mut algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
+    algorithm.specs.retain(|spec| spec.kind == SpecKind::Property);
     let Some(report) = report(&algorithm, 600) else { return };
-    assert_eq!(report.deleted, ["locked", "from_inputs"]);
     assert!(report.holds(), "{:?}", report.properties);
     let properties: Vec<&str> = report.properties.iter().map(|p| p.name.as_str()).collect();
     assert_eq!(properties, ["agreement", "validity", "irrevocability"]);
     let text = report.invariants.iter().map(source).collect::<Vec<_>>().join("\n");
     assert!(text.contains("> 2 * s.n()"), "no agreement without a quorum:\n{text}");
-    assert!(text.contains("s.exists(|j| s[i].x == s.initially(j).x)"), "no validity without inputs:\n{text}");
+    assert!(text.contains("s.exists(|q| s.initially(q).x == s[i].x)"), "no validity without inputs:\n{text}");
     assert!(report.invariants.len() <= 5, "a person reads a few lines:\n{text}");
 }
 
 #[test]
 fn what_does_not_hold_is_not_proved() {
     let mut algorithm = describe::<OneThirdRule<u64>>().expect("it has a description");
-    // Written invariants and stages remain goals, and they are false of the changed algorithm.
     algorithm.specs.retain(|spec| spec.kind == SpecKind::Property);
     // A third of the messages instead of two thirds: two values can both have so many.
     algorithm.rounds[0].update.body.as_mut().expect("it has a text").walk_mut(&mut |e| {

@@ -8,6 +8,7 @@ mod faulty;
 mod files;
 mod ghosts;
 mod incomplete;
+mod inference;
 mod long_lived;
 mod modelling;
 mod mutants_proved;
