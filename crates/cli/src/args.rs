@@ -220,18 +220,9 @@ pub struct Prove {
     /// Shows the hypotheses and the goal of each condition without proving it
     #[arg(long)]
     pub show: bool,
-    /// Infers the invariants that the written ones lack, and proves the specification with both. Without written ones this is the default
-    #[arg(long, conflicts_with_all = ["only", "list", "show"])]
-    pub infer: bool,
-    /// Infers nothing, also for an algorithm without invariants
-    #[arg(long, conflicts_with_all = ["infer", "write", "budget"])]
-    pub no_infer: bool,
-    /// As --infer, and adds the inferred functions to the `#[spec]` block in the file
-    #[arg(long, conflicts_with_all = ["only", "list", "show", "all", "parameters", "watch"])]
-    pub write: bool,
-    /// Time for the inference of one algorithm [default: twice --timeout]
-    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
-    pub budget: Option<Duration>,
+    /// Whether and how invariants are inferred
+    #[command(flatten)]
+    pub inference: Inference,
     /// Also reports conditions whose hypotheses were not shown to be satisfiable. A condition with contradictory hypotheses is VACUOUS even
     /// without this option
     #[arg(long, conflicts_with_all = ["list", "show"])]
@@ -270,6 +261,23 @@ pub struct Prove {
     /// Prints one JSON object
     #[arg(long)]
     pub json: bool,
+}
+
+/// The options of `prove` for inference.
+#[derive(Arguments, Debug)]
+pub struct Inference {
+    /// Infers the invariants that the written ones lack, and proves the specification with both. Without written ones this is the default
+    #[arg(long, conflicts_with_all = ["only", "list", "show"])]
+    pub infer: bool,
+    /// Infers nothing, also for an algorithm without invariants
+    #[arg(long, conflicts_with_all = ["infer", "write", "budget"])]
+    pub no_infer: bool,
+    /// As --infer, and adds the inferred functions to the `#[spec]` block in the file
+    #[arg(long, conflicts_with_all = ["only", "list", "show", "all", "parameters", "watch"])]
+    pub write: bool,
+    /// Time for the inference of one algorithm [default: twice --timeout]
+    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    pub budget: Option<Duration>,
 }
 
 impl Prove {

@@ -263,10 +263,10 @@ impl Generator {
     fn unanimity(&mut self, a: &Operand) {
         let (name, cost) = (&a.name, if a.root == Root::Initial { core(15) } else { extended(16) });
         for (_, texts, [no, yes]) in self.conditions(a) {
-            for (texts, word) in [(texts.clone(), yes), (negated(texts), no)] {
-                let words = [format!("not_all_{word}"), format!("all_{word}")];
-                self.add(Kind::Test, call(format!("s.forall(|q| {})", texts[1])), words, &[a], [cost, None]);
-                self.counts(&texts, &word, &[a], 19, Tier::Core);
+            for (texts, word, opposite) in [(texts.clone(), &yes, &no), (negated(texts), &no, &yes)] {
+                let all = [format!("s.exists(|q| {})", texts[0]), format!("s.forall(|q| {})", texts[1])];
+                self.add(Kind::Test, all, [format!("some_{opposite}"), format!("all_{word}")], &[a], [cost, None]);
+                self.counts(&texts, word, &[a], 19, Tier::Core);
             }
         }
         if a.form == Form::Plain && !mentions(&a.text, "j") && !mentions(&a.text, "k") {

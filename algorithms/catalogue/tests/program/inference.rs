@@ -55,7 +55,8 @@ fn a_folder_of_certificates_cannot_add_an_assumption() {
     let path = directory.0.join("proofs/one_vote.inferred.rs");
     let inferred = fs::read_to_string(&path).expect("the functions are stored");
     for (mark, code, text) in [("initial", 2, "expected `#[invariant]`"), ("invariant", 3, "no certificate: one_vote initial/never")] {
-        fs::write(&path, format!("{inferred} #[{mark}] fn never(s: &System<Self>) -> bool {{ s.forall(|i| s[i].leads) }}")).expect("writable");
+        fs::write(&path, format!("{inferred} #[{mark}] fn never(s: &System<Self>) -> bool {{ s.forall(|i| s[i].leads) }}"))
+            .expect("writable");
         directory.expect("certify proofs a.rs --complete", code, &[text]);
     }
 }
@@ -78,7 +79,9 @@ fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
 
 #[test]
 fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
-    for (algorithm, old, new) in [("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"), ("stable_minimum", "> p.discarded", ">= p.discarded")] {
+    for (algorithm, old, new) in
+        [("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"), ("stable_minimum", "> p.discarded", ">= p.discarded")]
+    {
         let Some(directory) = Directory::new("wrong", algorithm, replace(old, new)) else { return };
         let before = directory.source();
         directory.expect("prove a.rs --write --budget 10m", 1, &["the algorithm is wrong", "reproduce: "]);

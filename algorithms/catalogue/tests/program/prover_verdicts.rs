@@ -190,7 +190,7 @@ fn inference_strengthens_a_written_invariant() {
     let source = Source::new("if p.k { p.bad = true; }", &[NEVER_BAD]).text().replace("k: usize", "k: bool").replace("k: 0", "k: false");
     let Some(project) = Project::new("infer_stronger", &source) else { return };
     project.expect("prove p.rs", 1, "never_bad: refuted");
-    project.expect("prove p.rs --infer", 0, "never_bad: proved, no_bad: proved, no_k: proved");
+    project.expect("prove p.rs --infer", 0, "never_bad: proved, not_k: proved");
 }
 
 #[test]

@@ -47,9 +47,9 @@ enum Storage {
 pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove::Settings) -> Result<Option<Inferred>, Failure> {
     let (start, algorithm) = (now(), entry.machine.algorithm());
     let is_default =
-        !args.no_infer && args.only.is_none() && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
-    let file = args.write.then(|| write::file(entry)).transpose()?;
-    if !(args.infer || args.write || is_default) {
+        !args.inference.no_infer && args.only.is_none() && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
+    let file = args.inference.write.then(|| write::file(entry)).transpose()?;
+    if !(args.inference.infer || args.inference.write || is_default) {
         return Ok(None);
     }
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with the formulas here.
@@ -58,7 +58,7 @@ pub fn of(registry: &Registry, entry: &Entry, args: &args::Prove, prover: &prove
         return Ok(None);
     }
     let prove::Settings { solver, seed, timeout, threads } = prover.clone();
-    let budget = args.budget.unwrap_or(timeout.saturating_mul(2));
+    let budget = args.inference.budget.unwrap_or(timeout.saturating_mul(2));
     let (bar, violations) = (spinner(args.json), RefCell::new(None));
     let progress = |news| bar.set_message(format!("{}: inferring invariants: {news}", entry.name));
     let interpreted = entry.extended(algorithm.clone());
