@@ -54,7 +54,7 @@ fn a_folder_of_certificates_cannot_add_an_assumption() {
     directory.expect("prove a.rs --budget 10m --certificates proofs", 0, &[]);
     let path = directory.0.join("proofs/one_vote.inferred.rs");
     let inferred = fs::read_to_string(&path).expect("the functions are stored");
-    for (mark, code, text) in [("initial", 2, "expected `#[invariant]`"), ("invariant", 3, "no certificate: one_vote initial/never")] {
+    for (mark, code, text) in [("initial", 2, "expected `#[invariant]`"), ("invariant", 1, "no certificate: one_vote initial/never")] {
         fs::write(&path, format!("{inferred} #[{mark}] fn never(s: &System<Self>) -> bool {{ s.forall(|i| s[i].leads) }}"))
             .expect("writable");
         directory.expect("certify proofs a.rs --complete", code, &[text]);

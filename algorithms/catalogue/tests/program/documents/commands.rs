@@ -36,11 +36,11 @@ const SKIPPED: [(&str, &str); 16] = [
     ),
 ];
 
-/// `heardof ..` and `cargo run --release -- ..` as the program and its words.
+/// `heardof ..` and `cargo run --release -- ..` as the program and its words, unless the command is skipped.
 fn program(line: &str) -> Option<(PathBuf, Vec<String>)> {
     let line = line.split(" #").next().unwrap_or_default().trim();
     let words = line.strip_prefix("heardof ").or_else(|| line.strip_prefix("cargo run --release -- "))?;
-    Some((env!("CARGO_BIN_EXE_heardof").into(), words.split_whitespace().map(String::from).collect()))
+    (!is_skipped(line)).then(|| (env!("CARGO_BIN_EXE_heardof").into(), words.split_whitespace().map(String::from).collect()))
 }
 
 fn is_skipped(line: &str) -> bool {
