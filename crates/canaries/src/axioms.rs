@@ -64,7 +64,7 @@ fn prove(bug: Option<Bug>, file: &str) -> Result<Verdict, String> {
     let program = std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
     let mut command = Command::new(program);
-    command.env(INJECTED, bug.map_or("", Bug::name)).arg("prove").arg(path).args(["--json", "--timeout", "20s"]);
+    command.env(INJECTED, bug.map_or("", Bug::name)).arg("prove").arg(path).args(["--json", "--no-infer", "--timeout", "20s"]);
     let output = command.output().map_err(|error| format!("cannot start this program: {error}"))?;
     let Ok(mut result) = serde_json::from_slice::<Value>(&output.stdout) else {
         return Err(format!("prove {file}: {}", String::from_utf8_lossy(&output.stderr).trim()));
