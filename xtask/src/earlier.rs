@@ -28,7 +28,7 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     let baseline = earlier.join(BASELINE_RELEASE);
     extract(root, BASELINE_RELEASE, &baseline)?;
     // The package of the store already depends on `heardof-log` and `serde`, so the release's lock file stays valid.
-    copy(&root.join("crates/upgrade/src/main.rs"), &baseline.join("crates/store/src/bin/typed-replica.rs"))?;
+    copy(&root.join("testing/upgrade/src/main.rs"), &baseline.join("crates/store/src/bin/typed-replica.rs"))?;
     build(BASELINE_RELEASE, "heardof-store", &["heardof-store", "typed-replica"])?;
     Ok(programs)
 }

@@ -45,7 +45,7 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("infer", &["heardof-core", "heardof-check", "heardof-logic", "heardof-prove", "heardof-syntax"]),
     ("certify", &[]),
     (
-        "campaign",
+        "../testing/campaign",
         &[
             "heardof",
             "heardof-builtins",
@@ -78,7 +78,7 @@ const ARROWS: [(&str, &[&str]); 27] = [
         ],
     ),
     (
-        "canaries",
+        "../testing/canaries",
         &[
             "heardof",
             "heardof-algorithms",
@@ -97,8 +97,8 @@ const ARROWS: [(&str, &[&str]); 27] = [
     ("runtime", &["heardof-core", "heardof-node", "heardof-net", "heardof-log"]),
     ("store", &["heardof-core", "heardof-net", "heardof-log"]),
     ("smr", &["heardof-linear", "heardof-log", "heardof-store"]),
-    ("test-support", &[]),
-    ("upgrade", &["heardof-log"]),
+    ("../testing/test-support", &[]),
+    ("../testing/upgrade", &["heardof-log"]),
     ("../algorithms", &["heardof"]),
     ("../algorithms/catalogue", &["heardof", "heardof-algorithms"]),
 ];
@@ -127,7 +127,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
             "crates/net/",
             "crates/cli/",
             "algorithms/catalogue/examples/",
-            "crates/campaign/src/main.rs",
+            "testing/campaign/src/main.rs",
             "crates/log/examples/harness/drive.rs",
             "crates/logic/src/clock.rs",
             "crates/prove/examples/",
@@ -141,10 +141,10 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
             "algorithms/catalogue/examples/",
             "crates/logic/src/solver/",
             "crates/certify/src/script.rs",
-            "crates/campaign/src/compiled/rustc.rs",
-            "crates/canaries/src/axioms.rs",
-            "crates/canaries/src/tools.rs",
-            "crates/test-support/",
+            "testing/campaign/src/compiled/rustc.rs",
+            "testing/canaries/src/axioms.rs",
+            "testing/canaries/src/tools.rs",
+            "testing/test-support/",
         ],
         "only the command line and the drivers of solvers and rustc start processes",
     ),
@@ -154,7 +154,7 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
 
 /// Crates that are tools of this project, and no packages.
 const NO_PACKAGES: [&str; 7] =
-    ["crates/campaign/", "crates/canaries/", "crates/test-support/", "crates/upgrade/", "algorithms/stripped/", "examples/", "xtask/"];
+    ["testing/campaign/", "testing/canaries/", "testing/test-support/", "testing/upgrade/", "testing/stripped/", "examples/", "xtask/"];
 
 /// What core must not even name.
 const NOT_IN_CORE: [&str; 6] = ["std::time", "std::thread", "std::net", "std::fs", "std::io", "std::env"];
@@ -173,7 +173,7 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     for folder in ARROWS.map(|(name, _)| name).iter().chain(&[
         "..",
         "../xtask",
-        "../algorithms/stripped",
+        "../testing/stripped",
         "../examples",
         "../examples/token",
         "../examples/inventory",
@@ -204,7 +204,7 @@ fn relative(root: &Path, file: &Path) -> String {
 
 fn rust_files(root: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = vec![];
-    let mut folders = vec![root.join("crates"), root.join("algorithms"), root.join("xtask"), root.join("examples")];
+    let mut folders = vec![root.join("crates"), root.join("testing"), root.join("algorithms"), root.join("xtask"), root.join("examples")];
     while let Some(folder) = folders.pop() {
         if !folder.is_dir() {
             continue;
@@ -246,8 +246,8 @@ fn arrows(file: &str, manifest: &str, allowed: &[&str]) -> Vec<Finding> {
 /// Only the crate that searches for injected bugs may enable them: Cargo unifies features across all crates of a build.
 fn injects(file: &str, manifest: &str) -> Vec<Finding> {
     let wants = |line: &str| line.contains("\"canaries\"") || line.contains("heardof-node/canaries");
-    let wanting = manifest.lines().enumerate().filter(|(_, line)| wants(line) && !file.starts_with("crates/canaries/"));
-    wanting.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "only `crates/canaries` injects bugs".into() }).collect()
+    let wanting = manifest.lines().enumerate().filter(|(_, line)| wants(line) && !file.starts_with("testing/canaries/"));
+    wanting.map(|(k, _)| Finding { file: file.into(), line: k + 1, what: "only `testing/canaries` injects bugs".into() }).collect()
 }
 
 /// The rules for one Rust file.
@@ -291,7 +291,7 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
         if !names_them && (code.contains("#[ignore") || (is_test && code.contains("thread::sleep"))) {
             report(k + 1, "no ignored tests, no sleeping tests".into());
         }
-        if !names_them && code.contains("NOT TESTED") && !file.starts_with("crates/test-support/") {
+        if !names_them && code.contains("NOT TESTED") && !file.starts_with("testing/test-support/") {
             report(k + 1, "skip a test with `heardof_test_support`, so that it fails in CI".into());
         }
     }

@@ -1,4 +1,4 @@
-//! Bugs to inject: ways in which a checker can be wrong, which the campaign of random algorithms has to find (`crates/canaries`).
+//! Bugs to inject: ways in which a checker can be wrong, which the campaign of random algorithms has to find (`testing/canaries`).
 
 heardof_core::bugs! {
     /// First states are explored apart from current ones although a claim asks one process for both.

@@ -1,4 +1,4 @@
-//! Bugs to inject: plausible mistakes in a tool, which its tests have to find (`crates/canaries`).
+//! Bugs to inject: plausible mistakes in a tool, which its tests have to find (`testing/canaries`).
 //!
 //! Where one belongs, the code asks whether it is there: `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the
 //! feature `canaries` of the crate that asks, the answer is a constant, false, and nothing is left of the question. Only a crate outside

@@ -1,4 +1,4 @@
-//! Bugs to inject, as in `heardof_node`: plausible mistakes that the simulation of whole logs must find (`crates/canaries`).
+//! Bugs to inject, as in `heardof_node`: plausible mistakes that the simulation of whole logs must find (`testing/canaries`).
 
 heardof_core::bugs! {
     /// A command that comes again is executed again.

@@ -1,4 +1,4 @@
-//! Plausible bugs that can be injected into the node, and that the simulation has to find (`crates/canaries`).
+//! Plausible bugs that can be injected into the node, and that the simulation has to find (`testing/canaries`).
 
 use heardof_core::{Mailbox, Pid};
 

@@ -1,4 +1,4 @@
-//! Bugs to inject: ways in which a prover can be wrong, which the campaign of random algorithms or the cross-check has to find (`crates/canaries`).
+//! Bugs to inject: ways in which a prover can be wrong, which the campaign of random algorithms or the cross-check has to find (`testing/canaries`).
 
 heardof_core::bugs! {
     /// An optional number is taken for a natural one, although none is written −1.

@@ -57,7 +57,8 @@ fn random_runs_lose_no_acknowledged_write() {
         if seed >= 72 && missing(&coverage).is_none() {
             break;
         }
-        let again = format!("to repeat: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
+        let again =
+            format!("to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin log-canaries -- trace {seed}");
         let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
         covered.into_iter().filter(|(_, count)| *count > 0).for_each(|(event, count)| *coverage.entry(event).or_default() += count);
     }

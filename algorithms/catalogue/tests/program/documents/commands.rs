@@ -31,7 +31,7 @@ const SKIPPED: [(&str, &str); 16] = [
     ("cargo run --profile production -p heardof-log --example workload", "it measures, and its build takes minutes"),
     ("cargo run --release --manifest-path benches/peers/Cargo.toml", "it measures for minutes, and needs an idle machine"),
     (
-        "cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds 4000",
+        "cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 4000",
         "it takes minutes; the crate has a short version as its test",
     ),
 ];

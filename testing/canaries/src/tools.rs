@@ -1,7 +1,7 @@
 //! Injects bugs in checker, prover, simulator and certificate checker, one at a time, and prints after how many conditions the campaign of random
 //! algorithms shows them.
 //!
-//! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000`: in so many conditions at most; names of bugs
+//! `cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000`: in so many conditions at most; names of bugs
 //! after it: only these; files (`.rs`): these instead of random texts. Texts that were written for one of these bugs are not used. Each bug has a
 //! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found, or something is found where nothing is injected.
 
@@ -114,7 +114,7 @@ Usage: tool-canaries [CONDITIONS] [BUG]... [FILE.rs]...
 
 CONDITIONS limits the conditions tested per bug (default: 2000). Without BUG, all bugs are injected in turn, which takes minutes.
 
-Example: cargo run --release --manifest-path crates/canaries/Cargo.toml --bin tool-canaries -- 2000 option-is-natural
+Example: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000 option-is-natural
 
 Exit codes: 0 all bugs were found; 1 a bug was missed, or a fault appeared without an injected bug; 2 usage or environment.";
 

@@ -1,6 +1,6 @@
 //! Hunts every canary, and prints in how many seeds it was found, and how.
 //!
-//! `cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds 4000`; names of canaries or of kinds of faults after it: only
+//! `cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 4000`; names of canaries or of kinds of faults after it: only
 //! these. Ends with 1 if one is found in fewer than 1 % of the seeds, or a run fails in which nothing is wrong.
 
 use heardof_canaries::{Canary, Found, canaries, of_kind, right};
@@ -34,7 +34,7 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
     println!("NOT AS EXPECTED: {}", hunt.failed.join(", "));
-    println!("reproduce: cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds {seeds} {}", hunt.failed.join(" "));
+    println!("reproduce: cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds {seeds} {}", hunt.failed.join(" "));
     ExitCode::FAILURE
 }
 

@@ -21,6 +21,6 @@ fn canaries_are_found() {
         let [with, without] = of_kind(kind).hunt(SEEDS, 1, 2);
         alive.extend((with.runs == 0 || 4 * without.runs > with.runs).then_some(kind.name()));
     }
-    let again = "cargo run --release --manifest-path crates/canaries/Cargo.toml -- --seeds 1000";
+    let again = "cargo run --release --manifest-path testing/canaries/Cargo.toml -- --seeds 1000";
     assert!(alive.is_empty(), "not found, or found for another reason; {again} {}", alive.join(" "));
 }

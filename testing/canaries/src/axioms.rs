@@ -1,6 +1,6 @@
 //! Injects wrong axioms into the prover, one at a time, and shows that `heardof prove` reports each as a defect.
 //!
-//! `cargo run --release --manifest-path crates/canaries/Cargo.toml --bin axiom-canaries`. For each axiom the program starts itself twice
+//! `cargo run --release --manifest-path testing/canaries/Cargo.toml --bin axiom-canaries`. For each axiom the program starts itself twice
 //! as the command line `heardof prove FILE --json`, without and with the bug. Exits with 1 if a bug is missed, or if the cross-check
 //! objects without one.
 

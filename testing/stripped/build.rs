@@ -12,7 +12,7 @@ const FILES: [&str; 6] = ["ben_or", "flood_min", "last_voting", "one_third_rule"
 fn main() {
     let mut modules = String::new();
     for name in FILES {
-        let file = format!("../src/{name}.rs");
+        let file = format!("../../algorithms/src/{name}.rs");
         println!("cargo:rerun-if-changed={file}");
         let text = fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file}: {error}"));
         let stripped = strip::strip(&text).unwrap_or_else(|line| panic!("{file}:{line}: an attribute without an end"));
